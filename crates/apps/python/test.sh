@@ -44,8 +44,8 @@ else
 fi
 # From their folder, so that the installed package is tested and not its sources.
 (cd tests && "$bin/python" -m pytest --quiet -rs -p no:cacheprovider --durations 5 "${selection[@]}")
-scripts=(../../../packaging ../../../.ci ../../testing/released)
+scripts=(../../../packaging ../../../.ci)
 "$bin/ruff" format --check --no-cache --config pyproject.toml . "${scripts[@]}"
 "$bin/ruff" check --no-cache --config pyproject.toml . "${scripts[@]}"
 "$bin/mypy" --cache-dir "$folder/mypy" --python-executable "$bin/python" python benches \
-  build_backend.py ../../../packaging ../../../.ci/{check.py,speed.py,ageing} ../../testing/released
+  build_backend.py ../../../packaging ../../../.ci/{check.py,speed.py,ageing}

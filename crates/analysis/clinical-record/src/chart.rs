@@ -15,7 +15,6 @@ const SUSCEPTIBILITIES: &str =
     "S I R SDD NS MS VS susceptible sensitive intermediate resistant 敏感 中介 耐药";
 
 /// An entry in its place among the others.
-#[non_exhaustive]
 pub struct ChartEntry {
     pub entry: Entry,
     /// The number of the resource from which it was read.

@@ -23,7 +23,6 @@ pub enum Section {
 
 /// A diagnosis, drug, result or other fact, with all that qualifies it.
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct Entry {
     pub section: Section,
     /// What the entry is about.
@@ -59,7 +58,6 @@ pub struct Entry {
 
 /// A value as the source gave it.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct SourceElement {
     /// Such as `extension[0].valueCode` or `OBX-9`.
     pub path: String,
@@ -68,7 +66,6 @@ pub struct SourceElement {
 
 /// One reaction to an allergen.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct Reaction {
     pub is_severe: bool,
     /// All manifestations, with their severity and circumstances.
@@ -77,7 +74,6 @@ pub struct Reaction {
 
 /// One instruction for taking a drug. A taper has several.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct Dose {
     /// Instructions of the same step apply together.
     pub step: Option<u32>,
@@ -87,7 +83,6 @@ pub struct Dose {
 
 /// A further element of an entry, in clinical words.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct Detail {
     pub label: Words,
     pub value: Words,
@@ -106,7 +101,6 @@ pub enum Prominence {
 
 /// Something that a reader must know before relying on an entry.
 #[derive(Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Warning {
     /// With the source's word.
     UnknownState(String),
@@ -128,7 +122,6 @@ pub enum Warning {
 
 /// Why the state of an entry from a table or a message is not known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Doubt {
     MissingParent,
     SeveralParents,

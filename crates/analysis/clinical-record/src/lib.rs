@@ -27,30 +27,22 @@
 //! | `skin_tests` | lists a positive skin test with the allergies |
 //! | `ips` | fits a resource to the International Patient Summary |
 
-#[doc(hidden)]
 pub mod builder;
 mod chart;
 mod entry;
-#[doc(hidden)]
 pub mod fhir;
-#[doc(hidden)]
 pub mod hl7;
-#[doc(hidden)]
 pub mod ips;
-#[doc(hidden)]
 pub mod json;
-#[doc(hidden)]
 pub mod resources;
 mod skin_tests;
 mod state;
-#[doc(hidden)]
 pub mod tables;
 #[cfg(test)]
 mod tests;
 mod time;
 mod value;
 
-#[doc(hidden)]
 pub use self::{
     chart::{ChartEntry, chart},
     entry::{Detail, Dose, Doubt, Entry, Prominence, Reaction, Section, SourceElement, Warning},

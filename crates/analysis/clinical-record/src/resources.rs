@@ -23,7 +23,6 @@ pub struct ResourceSet<T> {
 }
 
 /// A resource without its contained ones, which stand beside it.
-#[non_exhaustive]
 pub struct LinkedResource<T> {
     /// Null if the same resource, or a later version, is elsewhere in the set.
     pub value: Value,

@@ -29,7 +29,6 @@ macro_rules! states {
     ($($state:ident, $code:literal, $standing:ident, $en:literal, $zh:literal;)*) => {
         /// One thing that a source says about an entry's truth or progress.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        #[non_exhaustive]
         pub enum State {
             $(#[doc = $en] $state,)*
         }

@@ -114,7 +114,6 @@ impl ClinicalTime {
     }
 
     /// The Unix seconds that it covers. A time without a zone has `local_offset`.
-    #[doc(hidden)]
     pub fn span(self, local_offset: i64) -> Range<i64> {
         let days = match self.precision {
             Precision::Year => 365 + i64::from(is_leap(self.date.year())),

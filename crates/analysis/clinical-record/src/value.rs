@@ -7,7 +7,6 @@ pub(crate) const SNOMED: &str = "http://snomed.info/sct";
 
 /// A clinical term, with its codes. A missing part is empty, here and in the types below.
 #[derive(Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Concept {
     pub text: String,
     pub codings: Vec<Coding>,
@@ -15,7 +14,6 @@ pub struct Concept {
 
 /// A code of one system.
 #[derive(Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Coding {
     pub system: String,
     pub code: String,
@@ -24,7 +22,6 @@ pub struct Coding {
 
 /// A measured amount.
 #[derive(Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Quantity {
     /// `<`, `<=`, `>=` or `>`.
     pub comparator: String,
@@ -47,7 +44,6 @@ pub enum ResultValue {
 
 /// The values that a laboratory expects.
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct ReferenceRange {
     pub low: Option<Quantity>,
     pub high: Option<Quantity>,
@@ -60,7 +56,6 @@ pub struct ReferenceRange {
 
 /// How a result differs from the normal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Abnormality {
     Abnormal,
     Low,

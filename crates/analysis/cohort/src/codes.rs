@@ -66,7 +66,6 @@ pub fn is_atc(code: &str) -> bool {
 impl AnalysisSet {
     /// The text columns of one of its `tables`, each with the texts that it is compared with in
     /// `where` and in SQL. Lenient columns are left out.
-    #[doc(hidden)]
     pub fn compared_texts(&self, table: &str) -> Vec<(&str, Vec<String>)> {
         let Some(view) = self.tables.get(table) else { return Vec::new() };
         let variables = self.variables.iter().filter_map(|variable| variable.sql.as_ref());

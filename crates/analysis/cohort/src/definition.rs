@@ -13,7 +13,6 @@ use crate::value;
 /// The patients of a study, and their variables.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct AnalysisSet {
     /// The name of the derived table.
     pub name: String,
@@ -65,7 +64,6 @@ pub struct Variable {
 /// How a variable's missing values are handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Missing {
     /// Complete cases: the patient leaves the analysis set.
     Exclude,
@@ -76,7 +74,6 @@ pub enum Missing {
 /// A condition that every included patient meets.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Criterion {
     pub name: String,
     pub sql: String,
@@ -84,7 +81,6 @@ pub struct Criterion {
 
 /// Why a patient is not in the analysis set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Exclusion<'a> {
     NoIndexDate,
     /// An expression raised an error or exceeded the step budget, or a variable is too large.

@@ -16,7 +16,6 @@ use crate::source::{ParsedColumn, SourceTable};
 use crate::value::{self, Value};
 
 /// An evaluated analysis set. It has no `Debug`, because it is patient data.
-#[non_exhaustive]
 pub struct Cohort<'a> {
     /// The id of each candidate, with the first reason that excludes them.
     pub patients: Vec<(String, Option<Exclusion<'a>>)>,

@@ -4,7 +4,6 @@ use medveil_errors::{Coded, recall};
 
 /// Why an analysis set cannot be used.
 #[derive(Debug, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum CohortError {
     /// The definition is invalid, or does not match the tables.
     #[error("`{name}`: {problem}")]

@@ -19,7 +19,6 @@ use crate::value::{self, DateFormat, Problem, Value};
 /// The type of a column.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ColumnType {
     Number,
     Date,

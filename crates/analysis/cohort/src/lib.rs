@@ -29,7 +29,6 @@
 //!
 //! The caller must keep direct identifiers out of the sources, except as a [`ColumnType::Key`].
 
-#[doc(hidden)]
 pub mod codes;
 mod definition;
 mod derive;
@@ -50,7 +49,6 @@ pub use medveil_anonymity::utility::Column;
 pub use source::{ParsedColumn, SourceColumn, SourceTable};
 
 /// The SQL dialect of analysis sets, for mappings to the common model.
-#[doc(hidden)]
 pub mod sql {
     pub use crate::functions::{is_allowed, register};
     pub use crate::sandbox::{quoted, with_real_division};

@@ -29,7 +29,6 @@ pub struct SourceColumn<'a> {
 }
 
 /// A typed, dictionary-coded column.
-#[non_exhaustive]
 pub struct ParsedColumn<'a> {
     /// For each row, an index into `values`.
     pub codes: Cow<'a, [u32]>,

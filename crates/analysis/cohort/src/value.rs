@@ -11,7 +11,6 @@ pub(crate) use medveil_identifiers::value::{quantity, unit};
 
 /// A typed cell. It has no `Debug`, because it is patient data.
 #[derive(Clone, PartialEq)]
-#[non_exhaustive]
 pub enum Value {
     Missing,
     Number(f64),

@@ -17,7 +17,6 @@
 //! The host sees the data. The checks catch mistakes: neither they nor a review can stop a script
 //! that encodes records on purpose.
 
-#![doc(hidden)]
 
 pub mod check;
 mod error;

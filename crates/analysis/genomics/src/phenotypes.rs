@@ -68,7 +68,6 @@ impl Phenotypes {
     }
 
     /// The columns that were used, and the records that were left out.
-    #[doc(hidden)]
     pub fn report(&self) -> &ReadReport {
         &self.1
     }

@@ -13,7 +13,6 @@ use crate::error::JobError;
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, BorshSerialize, BorshDeserialize,
 )]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Doubt {
     /// The answer can be combined with earlier answers or a release.
     Earlier,

@@ -96,7 +96,6 @@ pub use answer::{Answer, Found};
 pub use doubt::Doubt;
 pub use error::JobError;
 pub use groups::GenotypedGroups;
-#[doc(hidden)]
 pub use input::PlacedVariables;
 pub use input::{Attrition, AttritionStep, Reason, Records, SCHEMA_FILE, read};
 pub use learning::{Input, Learning, Model, Step, Trained};

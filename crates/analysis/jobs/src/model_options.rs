@@ -12,7 +12,6 @@ use crate::question::{Group, Kind, PARTS, Question};
 /// Options of a regression or a Cox model.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct ModelOptions {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) family: Option<Family>,

@@ -20,7 +20,6 @@ use crate::table_one::TableOneOptions;
 /// same digest as either.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct Query {
     #[serde(flatten)]
     pub question: Question,

@@ -205,7 +205,6 @@ impl Analysis {
 
 impl Question {
     /// This query's description without the backticks that terminals and JSON put around a model.
-    #[doc(hidden)]
     pub fn for_page(&self, description: Words) -> Words {
         let model = self.learning.clone().unwrap_or_default().model;
         let plain = |text: String| text.replacen(&format!("`{model}`"), &model, 1);

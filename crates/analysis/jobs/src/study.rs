@@ -83,7 +83,6 @@ impl Query {
     ///
     /// # Errors
     /// They are too many, or one cannot be part of a study.
-    #[doc(hidden)]
     pub fn followed_by(mut self, further: &[Query]) -> Result<Query, JobError> {
         let first = self.keys();
         for mut own in further.iter().map(Query::keys) {
@@ -154,7 +153,6 @@ impl Query {
 impl Answer {
     /// Explains one of the [doubts](Answer::doubts) to a reviewer, with the analyses of a study
     /// that raise it.
-    #[doc(hidden)]
     pub fn explain(&self, doubt: Doubt) -> Words {
         let first = doubt != Doubt::Partial && self.first_doubts.contains(&doubt);
         let further = self.analyses.iter().map(|analysis| match analysis {

@@ -53,7 +53,6 @@ pub fn birth_day(cell: &str, order: Option<Order>) -> Option<Date> {
 }
 
 /// The resident identity number in a cell, if it is valid and no filler.
-#[doc(hidden)]
 pub fn resident_id(cell: &str) -> Option<ResidentId> {
     let text = cell::identity(cell);
     let compact: String = text.chars().filter(|c| !matches!(c, ' ' | '-')).collect();
@@ -64,7 +63,6 @@ pub fn resident_id(cell: &str) -> Option<ResidentId> {
 
 /// A name without case, gaps and marks, in simplified characters. Words in other scripts are
 /// sorted, since hospitals differ in whether the surname comes first.
-#[doc(hidden)]
 pub fn plain_name(cell: &str) -> Option<String> {
     let text = simplified(&cell::text(cell)).to_lowercase();
     if cell::is_missing(&text)

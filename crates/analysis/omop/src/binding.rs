@@ -25,7 +25,6 @@ const MAX_BYTES: u64 = 64 << 20;
 
 /// A mapping with all its code maps, and its coverage of one source. It holds no patient's value.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Binding {
     version: u32,
     coverage: Coverage,

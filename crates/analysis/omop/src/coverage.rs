@@ -14,7 +14,6 @@ use crate::systems::SYSTEMS;
 
 /// Exact counts. They stay with the hospital and its auditors.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Coverage(pub(crate) BTreeMap<Domain, Counts>);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,7 +55,6 @@ pub(crate) enum Issue {
 
 /// The shares that other members are told: of the source, and of each table of coded facts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Shares {
     /// `None` for a dataset that was mapped without one.
     #[serde(skip_serializing_if = "Option::is_none")]

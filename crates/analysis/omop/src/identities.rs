@@ -9,7 +9,6 @@ use crate::source::{may_read, mentions};
 
 /// Pairs of a patient's id and an identity number for which the model has no column.
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct IdentityNumbers {
     pub pairs: BTreeSet<(String, String)>,
 }

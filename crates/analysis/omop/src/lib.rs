@@ -52,9 +52,7 @@ mod terminology;
 mod units;
 mod vocabulary;
 
-#[doc(hidden)]
 pub use self::units::ucum;
-#[doc(hidden)]
 pub use self::{
     balance::Balance,
     binding::Binding,

@@ -34,7 +34,6 @@ const MAX_BASES: usize = 4;
 /// Says how the tables, codes and units of a source become those of the common model.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct Mapping {
     version: u32,
     /// A built-in mapping or a file, which applies wherever this one says nothing.

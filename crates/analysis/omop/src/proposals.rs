@@ -36,7 +36,6 @@ const HEADER: [&str; 10] = [
 
 /// A file of proposals.
 #[derive(serde::Serialize)]
-#[non_exhaustive]
 pub struct Proposals {
     /// The table's key in a mapping. The file is named after it.
     pub table: String,

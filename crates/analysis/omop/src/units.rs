@@ -99,7 +99,6 @@ const IN_ATHENA: [(&str, &str); 9] = [
 ];
 
 /// The UCUM code of a unit; `None` if it is unknown or has two readings.
-#[doc(hidden)]
 pub fn ucum(unit: &str) -> Option<String> {
     let unit = cell::text(unit).replace('μ', "u").replace('²', "2").replace(' ', "");
     let unit = without_parentheses(&unit).trim_start_matches(['x', 'X', '×', '*']);

@@ -14,7 +14,6 @@
 //!
 //! This crate has no isolation of its own, and no fallback: without bubblewrap, nothing runs.
 
-#![doc(hidden)]
 
 #[cfg(target_os = "linux")]
 mod linux;

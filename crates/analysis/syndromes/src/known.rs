@@ -50,7 +50,6 @@ impl Known {
     }
 
     /// Like [`read`](Known::read), with the columns that were used.
-    #[doc(hidden)]
     pub fn read_with_report(
         input: &PathBuf,
         job: &Job<'_>,

@@ -32,7 +32,6 @@ pub mod map;
 pub mod message;
 mod mllp;
 pub mod noise;
-#[doc(hidden)]
 pub mod outbox;
 pub mod page;
 pub mod register;

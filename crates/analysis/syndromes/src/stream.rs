@@ -123,7 +123,6 @@ impl Stream {
     ///
     /// # Errors
     /// The counts cannot be read.
-    #[doc(hidden)]
     pub fn outbox(&mut self) -> Result<Arc<Outbox>, StreamError> {
         // Falling idle would reveal the time of a visit, which has no noise.
         let timeout = self.settings.silence.to_std().ok().filter(|_| self.settings.noise.is_none());

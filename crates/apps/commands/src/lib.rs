@@ -30,9 +30,7 @@ mod pacs;
 pub mod signer;
 mod steward;
 
-#[doc(hidden)]
 pub use medveil_steward::signals;
 pub use medveil_steward::{console, failure, resources};
-#[doc(hidden)]
 pub use steward::ThisBuild;
 pub use steward::{args, database};

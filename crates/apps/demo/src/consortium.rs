@@ -61,9 +61,7 @@ impl DemoArgs {
 }
 
 /// `medveil demo`, with the flags that came after [`DemoArgs`] was released.
-#[doc(hidden)]
 #[derive(Args, Clone, Debug)]
-#[non_exhaustive]
 pub struct DemoCommand {
     #[command(flatten)]
     args: DemoArgs,

@@ -33,7 +33,6 @@ mod diagram;
 mod dictionary;
 mod distribution;
 mod draft;
-#[doc(hidden)]
 pub mod failure;
 mod fetch;
 mod figures;
@@ -49,7 +48,6 @@ mod panel;
 mod parts;
 mod phrases;
 // A node's console embeds the plan editor.
-#[doc(hidden)]
 pub mod plan;
 mod publication;
 mod purpose;
@@ -102,7 +100,6 @@ use work::Work;
 
 /// Where a desk keeps its key, and the node that it publishes to. Paths must be absolute.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Options {
     /// The folder of `medveil.key` and its studies; by default the user's home folder.
     pub home: Option<PathBuf>,

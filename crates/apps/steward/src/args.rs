@@ -200,7 +200,6 @@ pub struct DeidArgs<LinkArgs: Args> {
     #[arg(long, value_name = "COLUMNS", value_delimiter = ',')]
     pub need: Vec<String>,
     /// The study's list of variables, each with its precision; only those leave
-    #[doc(hidden)]
     #[arg(long, value_name = "FILE")]
     pub needs: Option<PathBuf>,
     /// 64 hexadecimal digits that vary the noise [default: from key and study]
@@ -260,7 +259,6 @@ pub struct DeidArgs<LinkArgs: Args> {
     #[arg(long, value_name = "FILE")]
     pub steward_report: Option<PathBuf>,
     /// Also print each variable's loss, every measured risk and the GB/T 42460 level
-    #[doc(hidden)]
     #[arg(long, short)]
     pub verbose: bool,
     /// Replace existing output
@@ -281,9 +279,7 @@ pub struct DeidArgs<LinkArgs: Args> {
 }
 
 /// `medveil review`.
-#[doc(hidden)]
 #[derive(Args, Debug)]
-#[non_exhaustive]
 pub struct ReviewArgs {
     /// Files or folders; `-` or --stdin for standard input; odbc:DSN=.. for a database
     #[arg(required = true)]
@@ -295,14 +291,12 @@ pub struct ReviewArgs {
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
     /// The study's list of variables, each with its precision; only those must be confirmed
-    #[doc(hidden)]
     #[arg(long, value_name = "FILE")]
     pub needs: Option<PathBuf>,
     /// The name of the person who confirms, for the source dictionary
     #[arg(long, value_name = "NAME", requires = "schema")]
     pub by: Option<String>,
     /// Say where a variable is, or how it is written, such as visits.seen=date(year, month, day)
-    #[doc(hidden)]
     #[arg(long = "where", value_name = "TABLE.NAME=PLACE", requires = "by")]
     pub places: Vec<String>,
     /// Confirm a table with its patient: a column, through:COLUMN, each-row or nobody
@@ -312,11 +306,9 @@ pub struct ReviewArgs {
     #[arg(long, value_name = "COLUMN=PARENT", requires = "by")]
     pub join: Vec<String>,
     /// Say what one row of a table is: patient, visit or detail
-    #[doc(hidden)]
     #[arg(long, value_name = "TABLE=UNIT", requires = "by")]
     pub row: Vec<String>,
     /// Name columns that hold the birth, age, sex, home or ethnicity
-    #[doc(hidden)]
     #[arg(long = "trait", value_name = "TRAIT=COLUMNS", requires = "by")]
     pub traits: Vec<String>,
     /// Confirm TABLE.COLUMN with these choices, such as age or category,visit or remove;
@@ -331,15 +323,12 @@ pub struct ReviewArgs {
     #[arg(long, value_name = "COLUMN=REASON", requires = "by")]
     pub overrule: Vec<String>,
     /// Say what the codes of TABLE.COLUMN mean to a doctor, such as 1:final,9:cancelled
-    #[doc(hidden)]
     #[arg(long, value_name = "COLUMN=CODES", requires = "by")]
     pub codes: Vec<String>,
     /// Name the column in which TABLE.COLUMN finds its report, order or code, or `nothing`
-    #[doc(hidden)]
     #[arg(long, value_name = "COLUMN=PARENT", requires = "by")]
     pub belongs_to: Vec<String>,
     /// Show one patient's entries as a doctor would get them, instead of the sheet
-    #[doc(hidden)]
     #[arg(long, value_name = "PATIENT", requires = "schema", conflicts_with = "write_sheet")]
     #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "")]
     pub preview: Option<String>,
@@ -745,7 +734,6 @@ pub struct SynthArgs {
     #[arg(long, conflicts_with = "formats")]
     pub split: bool,
     /// Write the clinical content of csv and fhir in English; names and addresses stay Chinese
-    #[doc(hidden)]
     #[arg(long, conflicts_with = "split")]
     pub english: bool,
     /// Replace existing output

@@ -122,7 +122,6 @@ impl Console {
     }
 
     /// Prints a paragraph to stdout in lines of at most 80 columns. Later lines are indented.
-    #[doc(hidden)]
     pub fn paragraph(&self, text: impl std::fmt::Display, indent: usize) -> Result<(), Failure> {
         self.print(wrap(&text.to_string(), indent))
     }

@@ -16,29 +16,16 @@
 //! | `database` | a database or a PACS among the inputs |
 //! | `resources` | the CPU time and memory of a run |
 
-#[doc(hidden)]
 pub mod args;
-#[doc(hidden)]
 pub mod command;
-#[doc(hidden)]
 pub mod command_line;
-#[doc(hidden)]
 pub mod console;
-#[doc(hidden)]
 pub mod database;
-#[doc(hidden)]
 pub mod extension;
-#[doc(hidden)]
 pub mod failure;
-#[doc(hidden)]
 pub mod help;
-#[doc(hidden)]
 pub mod node_errors;
-#[doc(hidden)]
 pub mod parser;
-#[doc(hidden)]
 pub mod program;
-#[doc(hidden)]
 pub mod resources;
-#[doc(hidden)]
 pub mod signals;

@@ -33,11 +33,10 @@
 
 extern crate self as medveil_errors;
 
-#[doc(hidden)]
 pub mod argument;
 mod io;
 mod parser;
-mod strings;
+mod through_serde;
 
 use std::fmt;
 
@@ -46,7 +45,7 @@ pub use medveil_errors_macros::{Coded, message, phrase};
 pub use medveil_words::Language;
 use medveil_words::Words;
 pub use parser::parser_error;
-pub use strings::{recall, term};
+pub use through_serde::ThroughSerde;
 
 /// The code of a message that has no more specific one.
 pub const OTHER: &str = "other";

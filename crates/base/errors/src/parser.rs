@@ -1,18 +1,17 @@
 //! Translates errors of serde, `serde_json` and `toml`, which are only available as English text.
 
-use crate::{Message, recall};
+use crate::{Message, through_serde};
 
 /// The message for a parser's error text. A text from none of these parsers is quoted.
 pub fn parser_error(text: &str) -> Message {
-    let ours = recall(text);
-    if ours != Message::verbatim(text) {
-        return ours;
-    }
     let (detail, location) = split_location(text.trim()).unwrap_or((text.trim(), String::new()));
+    if let Some(ours) = through_serde::rejection(detail) {
+        return Message::new(ours.code, text, format!("{location}{}", ours.text.zh));
+    }
     let chinese = field_error(detail)
         .or_else(|| type_error(detail))
         .or_else(|| syntax_error(detail))
-        .unwrap_or_else(|| format!("语法或类型有误（{}）", recall(detail).text.zh));
+        .unwrap_or_else(|| format!("语法或类型有误（{detail}）"));
     Message::new(crate::OTHER, text, format!("{location}{chinese}"))
 }
 

@@ -100,13 +100,11 @@ pub type Words = Text<String>;
 
 impl<S> Text<S> {
     /// A text from its English and its Chinese.
-    #[doc(hidden)]
     pub const fn new(en: S, zh: S) -> Self {
         Self { en, zh }
     }
 
     /// Keeps one language, and drops the other.
-    #[doc(hidden)]
     pub fn into_language(self, language: Language) -> S {
         match language {
             Language::En => self.en,
@@ -136,13 +134,11 @@ impl From<Text> for Words {
 }
 
 /// [`Words`] from two strings.
-#[doc(hidden)]
 pub fn words(en: impl Into<String>, zh: impl Into<String>) -> Words {
     Words { en: en.into(), zh: zh.into() }
 }
 
 /// Formats [`Words`]. Positional arguments serve both languages, and are evaluated for each.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! words {
     ($en:literal, $zh:literal $(, $argument:expr)* $(,)?) => {

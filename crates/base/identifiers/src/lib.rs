@@ -28,10 +28,8 @@
 //! Pure functions of their arguments: no clock, no randomness, no I/O, no panic on any text. No
 //! error and no `Debug` output holds a value.
 
-#[doc(hidden)]
 pub mod affix;
 pub mod cell;
-#[doc(hidden)]
 pub mod char_set;
 pub mod code;
 pub mod date;
@@ -45,7 +43,6 @@ pub mod pattern;
 pub mod span;
 mod strength;
 pub mod traditional;
-#[doc(hidden)]
 pub mod value;
 
 pub use span::{Span, find_spans};

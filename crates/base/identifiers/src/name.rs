@@ -235,7 +235,6 @@ pub fn chinese_surname(text: &str) -> Option<usize> {
 }
 
 /// Whether any Chinese surname begins with a character.
-#[doc(hidden)]
 #[inline]
 pub fn begins_surname(c: char) -> bool {
     SURNAMES.contains(c) | COMPOUND_BEGINNINGS.contains(c)

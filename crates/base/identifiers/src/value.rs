@@ -13,7 +13,6 @@ use crate::number::{Dressed, Mark};
 
 /// Why a cell cannot be read as its column's type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Problem {
     /// It is of another type.
     Type,

@@ -8,7 +8,6 @@
 //! a release, a receipt or a report calls these methods instead.
 
 /// Portable counterparts of the methods of [`f64`].
-#[doc(hidden)]
 pub trait PortableMath {
     fn portable_ln(self) -> Self;
     fn portable_ln_1p(self) -> Self;

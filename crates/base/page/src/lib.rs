@@ -16,12 +16,10 @@ use medveil_words::Language;
 use sha2::{Digest, Sha256};
 
 /// The style sheet of every [`document`].
-#[doc(hidden)]
 pub const STYLE: &str = include_str!("style.css");
 const NARROW: &str = include_str!("narrow.css");
 const LANDMARK: &str = include_str!("landmark.css");
 /// The script of every page.
-#[doc(hidden)]
 pub const SCRIPT: &str = include_str!("language.js");
 
 /// A page with this body, which opens in the language `first`. It loads nothing from elsewhere.
@@ -31,14 +29,12 @@ pub fn document(title: &str, body: &Markup, first: Language) -> String {
 
 /// A [`document`] whose tables wrap on a phone. The style of `document` itself is frozen, because
 /// stored incident reports must re-render byte for byte.
-#[doc(hidden)]
 pub fn responsive_document(title: &str, body: &Markup, first: Language) -> String {
     styled(title, body, first, &[STYLE, NARROW].concat(), &frozen_switch(first))
 }
 
 /// A [`responsive_document`] with further style rules. Its language switch is inside a landmark,
 /// where screen readers find it.
-#[doc(hidden)]
 pub fn document_with_style(title: &str, body: &Markup, first: Language, css: &str) -> String {
     let switch = html! { nav .languages aria-label="语言 / Language" {
         @for (button, label) in languages(first) { (button) (label) }

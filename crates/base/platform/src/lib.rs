@@ -5,13 +5,9 @@
 //! Callers need no `cfg`. Each public module states what holds on both systems, and the modules
 //! `unix` and `windows` provide it.
 
-#[doc(hidden)]
 pub mod desktop;
-#[doc(hidden)]
 pub mod paths;
-#[doc(hidden)]
 pub mod private;
-#[doc(hidden)]
 pub mod sharing;
 
 #[cfg(unix)]

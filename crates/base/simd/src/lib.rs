@@ -183,7 +183,6 @@ impl Lanes {
     }
 
     /// The HMAC of each body, in a message that is otherwise like `model`.
-    #[doc(hidden)]
     pub fn macs_like<Body: AsRef<[u8]>>(
         self,
         model: &Message<'_>,

@@ -11,7 +11,6 @@ use aes_gcm::aead::{array::Array, consts::U12};
 use aes_gcm::{AeadInOut as _, AesGcm, KeyInit as _};
 
 /// An SM4-GCM key. It is erased when dropped.
-#[doc(hidden)]
 pub struct Sm4Gcm(AesGcm<block::Sm4, U12>);
 
 impl Sm4Gcm {

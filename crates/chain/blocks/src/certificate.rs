@@ -46,7 +46,6 @@ impl Certificate {
     }
 
     /// The certificate in the form that consensus uses.
-    #[doc(hidden)]
     pub fn to_finalization(&self) -> Finalization<VoteScheme, Digest> {
         let Finalization { proposal, certificate } = self.finalization.clone();
         Finalization { proposal, certificate }
@@ -74,7 +73,6 @@ impl From<Finalization<Scheme, Digest>> for Certificate {
     }
 }
 
-#[doc(hidden)]
 impl From<Finalization<VoteScheme, Digest>> for Certificate {
     fn from(Finalization { proposal, certificate }: Finalization<VoteScheme, Digest>) -> Self {
         Self { finalization: Finalization { proposal, certificate } }

@@ -73,7 +73,6 @@ pub use header::{Header, OperationsRange};
 pub use light_client::{LightClient, Link, Untrusted};
 pub use suite::CryptoSuite;
 pub use validators::{MAX_VALIDATORS, ValidatorSet, ValidatorSetError};
-#[doc(hidden)]
 pub use votes::VoteScheme;
 
 /// The public key of these bytes (RFC 8032, 5.1.5).

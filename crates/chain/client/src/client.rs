@@ -234,7 +234,6 @@ impl Client {
     ///
     /// # Errors
     /// [`ClientError`]: unreachable or refused.
-    #[doc(hidden)]
     pub fn post_for_file(&self, path: &str, body: &Value) -> Result<Vec<u8>, ClientError> {
         Ok(successful_answer(self.post_authorised(path, body, TIMEOUT)?)?.1)
     }
@@ -243,7 +242,6 @@ impl Client {
     ///
     /// # Errors
     /// [`ClientError`]: unreachable, refused, or not JSON.
-    #[doc(hidden)]
     pub fn post_within(
         &self,
         path: &str,

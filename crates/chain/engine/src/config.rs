@@ -32,7 +32,6 @@ impl NodeKey {
     }
 
     /// The key that votes and connects on a national chain.
-    #[doc(hidden)]
     pub fn sm2(&self) -> &SigningKey {
         &self.sm2
     }

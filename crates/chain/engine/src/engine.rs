@@ -190,19 +190,16 @@ impl Engine {
     }
 
     /// Asks all members for a block now, and for one a second during the next three seconds.
-    #[doc(hidden)]
     pub fn wake(&self) {
         self.activity.requested.notify_one();
     }
 
     /// Whether no block is due, because the chain is idle.
-    #[doc(hidden)]
     pub fn is_resting(&self) -> bool {
         self.activity.rest.ends(SystemTime::now()).is_some()
     }
 
     /// The votes that this node has seen.
-    #[doc(hidden)]
     pub fn turnout(&self) -> Turnout {
         self.activity.turnout.lock().clone()
     }

@@ -110,16 +110,13 @@ pub use config::{BlockLimits, ChainConfig, Config, NodeKey, Pacing, Retention, T
 #[cfg(not(test))]
 pub use engine::{Blocks, Engine, StartError};
 #[cfg(not(test))]
-#[doc(hidden)]
 pub use idle_chain::IdleChain;
 pub use machine::{
     BlockContext, Executed, Key, Missing, Mode, Peer, Refusal, StateMachine, StateSnapshot, Stop,
     TransactionInfo,
 };
 pub use mempool::{MAX_TRANSACTION_BYTES, MempoolLimits, MempoolStatus, NotQueued, Whereabouts};
-#[doc(hidden)]
 pub use rest::AWAKE_INTERVAL;
 pub use service::{PeerStatus, ProveError, Request, Status, SubmitError, Values};
 pub use snapshot::{Snapshot, SnapshotError};
-#[doc(hidden)]
 pub use turnout::Turnout;

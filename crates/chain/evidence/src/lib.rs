@@ -110,7 +110,6 @@ pub fn chain_genesis(genesis: &Genesis) -> Result<medveil_chain::Genesis, String
 ///
 /// # Errors
 /// Fails for seats that the ledger's rules refuse.
-#[doc(hidden)]
 pub fn validator_set(validators: &[Validator]) -> Result<ValidatorSet, String> {
     let public_key = |Validator { key, .. }: &Validator| {
         medveil_chain::public_key(&key.0).map_err(|error| format!("validator key `{key}`: {error}"))

@@ -220,7 +220,6 @@ impl Checked {
     }
 
     /// The affected data together with the referrals that were opened.
-    #[doc(hidden)]
     pub fn impact(&self) -> Impact {
         self.dossier.impact(&self.records)
     }

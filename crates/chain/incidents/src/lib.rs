@@ -56,12 +56,10 @@ pub use affected::{Affected, Exposure, HeldDataset};
 pub use case::{Case, CaseError, DRILL, Emergency, Holder, sha256};
 pub use dossier::{Checked, Dossier, DossierError};
 pub use drill::{Drill, DrillError, Limits};
-#[doc(hidden)]
 pub use impact::Impact;
 pub use law::{Addressee, Duty, Law, duties};
 pub use notice::{Notice, notices};
 pub use records::{Act, Records};
-#[doc(hidden)]
 pub use referrals::{OpenedReferrals, is_referral_notice, referral_notice};
 pub use score::{Check, Criterion, Score};
 pub use step::{Progress, Remedy, Step};

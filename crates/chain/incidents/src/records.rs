@@ -121,7 +121,6 @@ impl Records {
 
     /// The organisation that gets a release, if an access or its posting names one. Under a hosted
     /// contract, that is not the applicant.
-    #[doc(hidden)]
     pub fn holder(&self, id: ReleaseId) -> Option<OrganisationId> {
         self.holders.get(&id).copied()
     }

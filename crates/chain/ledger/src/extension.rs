@@ -112,13 +112,13 @@ extensions! {
     CareOpen;
     ContractAllowSummaries;
     DatasetUpdate;
-    #[doc(hidden)] DeletionOrder;
-    #[doc(hidden)] ExportDeclare;
-    #[doc(hidden)] ContractHost;
-    #[doc(hidden)] RunStart;
-    #[doc(hidden)] RunApprove;
-    #[doc(hidden)] RunRelease;
-    #[doc(hidden)] ContractExtend;
+    DeletionOrder;
+    ExportDeclare;
+    ContractHost;
+    RunStart;
+    RunApprove;
+    RunRelease;
+    ContractExtend;
 }
 
 /// The registration of the action that an envelope names.

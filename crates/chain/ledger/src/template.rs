@@ -54,7 +54,6 @@ pub struct Particulars {
 }
 
 /// The built-in plan that keeps histories exact, and so depends on the recipient's controls.
-#[doc(hidden)]
 pub const COHORT_PLAN: &str = "research-cohort";
 
 const HOUR_MS: u64 = 3_600_000;
@@ -188,7 +187,6 @@ impl Template {
 
     /// The name of the built-in plan that goes with the template under a version of the ledger's
     /// rules. Earlier ones cannot state the controls that [`COHORT_PLAN`] needs.
-    #[doc(hidden)]
     pub const fn plan(self, rules: u64) -> &'static str {
         match self {
             Template::ClinicalResearch | Template::MultiCentreStudy if rules >= PROJECT_RULES => {
@@ -203,7 +201,6 @@ impl Template {
 
     /// The terms to begin with under the template's own [plan](Template::plan). Unlike
     /// [`Template::terms`], they have the privacy budget that its noise needs.
-    #[doc(hidden)]
     pub fn terms_for_own_plan(self, particulars: &Particulars) -> Terms {
         let mut terms = self.terms(particulars);
         if self == Template::DiabetesStudy {

@@ -319,7 +319,6 @@ impl Terms {
     }
 
     /// Like [`Terms::check`], for a contract that may be hosted (HST-2).
-    #[doc(hidden)]
     pub fn check_as(&self, is_hosted: bool, now_ms: u64) -> Result<(), TermsRefusal> {
         self.check_times(now_ms)?;
         self.check_uses()?;

@@ -224,12 +224,10 @@ messages! {
         pub entries: Vec<CareEntry>,
         /// The source's tables that have rows of the patient. Nobody has confirmed what their rows
         /// mean, so if there are any, no section is complete.
-        #[doc(hidden)]
         #[serde(default)]
         pub tables: Vec<CareTable>,
         /// The number of tables that are withheld, whether or not they have rows of the patient.
         /// A notice names them.
-        #[doc(hidden)]
         #[serde(default)]
         pub withheld_tables: u64,
         /// The classes that consent or contract leave out, whether or not such data exist.
@@ -306,13 +304,11 @@ messages! {
         pub resource: Option<usize>,
         /// For a row: the position of its table in `tables`. Its `details` are then its cells, one
         /// for each column.
-        #[doc(hidden)]
         #[serde(default)]
         pub table: Option<usize>,
     }
 
     /// A table as the source has it. Its rows are among the entries.
-    #[doc(hidden)]
     pub struct CareTable {
         pub name: String,
         /// The headers of the columns that are shown.
@@ -353,19 +349,16 @@ messages! {
 
 impl CareView {
     /// The entries that belong to a section, and are not rows of a table.
-    #[doc(hidden)]
     pub fn facts(&self) -> impl Iterator<Item = &CareEntry> {
         self.entries.iter().filter(|it| it.table.is_none_or(|table| table >= self.tables.len()))
     }
 
     /// The rows of the table at this position.
-    #[doc(hidden)]
     pub fn rows(&self, table: usize) -> impl Iterator<Item = &CareEntry> {
         self.entries.iter().filter(move |entry| entry.table == Some(table))
     }
 
     /// What each section must say, if tables may hold more of its entries.
-    #[doc(hidden)]
     pub fn caveat(&self) -> Option<Text> {
         if !self.tables.is_empty() {
             return Some(Text::new(
@@ -395,7 +388,6 @@ impl CareView {
     }
 }
 
-#[doc(hidden)]
 impl CareTable {
     /// The heading above all tables.
     pub const HEADING: Text = Text::new("The source's tables", "原始表格");

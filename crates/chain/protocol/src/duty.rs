@@ -59,28 +59,20 @@ pub enum DutyKind {
     /// Notifications cannot be sent.
     Undelivered,
     /// The recipient of a release has left the consortium without attesting its destruction.
-    #[doc(hidden)]
     FormerMember,
     /// A project's term ends soon.
-    #[doc(hidden)]
     ProjectEnd,
     /// A project gets no more deliveries, since its contract has a new revision.
-    #[doc(hidden)]
     ProjectStopped,
     /// A contract's term ends soon.
-    #[doc(hidden)]
     ContractEnd,
     /// The term of a contract's linkage study ends soon.
-    #[doc(hidden)]
     StudyEnd,
     /// The extension of a contract awaits a signature.
-    #[doc(hidden)]
     Extension,
     /// The outputs of a hosted script await a reviewer.
-    #[doc(hidden)]
     OutputReview,
     /// A hosted script has an outcome that its author has not seen.
-    #[doc(hidden)]
     ScriptResult,
 }
 
@@ -97,7 +89,6 @@ impl DutyKind {
     }
 
     /// Whether it ends at its deadline, so that it is never overdue.
-    #[doc(hidden)]
     pub const fn lapses(self) -> bool {
         matches!(
             self,

@@ -16,7 +16,6 @@
 //! | `openapi::operations` in `medveil-api` | parameters and types |
 
 /// Calls the macro `$reader` with all rows.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! endpoint_table { ($reader:ident) => { $reader! {
     liveness(): Public GET "/healthz" => health::live,

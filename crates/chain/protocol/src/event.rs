@@ -27,7 +27,6 @@ messages! {
         pub consent_effect: Option<ConsentEffect>,
         /// For `destruction.attested` and `deletion.attested`, whether a node and not a person
         /// attested. A node speaks only for its own copy. Live events omit it.
-        #[doc(hidden)]
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub by_node: Option<bool>,
     }
@@ -35,7 +34,6 @@ messages! {
 
 impl Event {
     /// What happened, in words; `None` for a kind of event that this version does not know.
-    #[doc(hidden)]
     pub fn description(&self) -> Option<Text> {
         match (self.kind.as_str(), self.consent_effect) {
             ("consent.granted", Some(effect)) => Some(effect.granted()),

@@ -233,7 +233,6 @@ impl KeyFile {
     }
 
     /// The seed of the key that votes and connects; `None` for a key of another kind.
-    #[doc(hidden)]
     pub fn expose_node_seed(&self) -> Option<&[u8; 32]> {
         (self.kind == Kind::Node).then_some(&*self.secret)
     }
@@ -279,7 +278,6 @@ impl KeyFileError {
 const MAX_BYTES: u64 = 8192;
 
 /// Reads a file that only its owner may read, and unlocks it if necessary.
-#[doc(hidden)]
 pub fn read_text(path: &Path) -> Result<Zeroizing<String>, Refusal> {
     let mut bytes = read_private(path)?;
     if is_locked(&bytes) {
@@ -323,12 +321,10 @@ pub(crate) fn first_line(
 }
 
 /// The passphrase of a locked key file; `None` if it is not locked.
-#[doc(hidden)]
 pub fn passphrase_of(path: &Path) -> Result<Option<Passphrase>, Refusal> {
     is_locked(&read_private(path)?).then(|| passphrase(path)).transpose()
 }
 
-#[doc(hidden)]
 pub fn passphrase(path: &Path) -> Result<Passphrase, Refusal> {
     let file = std::env::var_os("MEDVEIL_PASSPHRASE_FILE").map(std::path::PathBuf::from);
     let found = first_line(file.as_deref(), "MEDVEIL_PASSPHRASE")?;

@@ -46,7 +46,6 @@ mod audit;
 mod backup;
 mod block;
 pub mod card;
-#[doc(hidden)]
 pub mod care;
 mod case;
 mod catalogue;
@@ -66,7 +65,6 @@ mod list;
 mod message;
 mod operator_token;
 mod overview;
-#[doc(hidden)]
 pub mod paths;
 mod patient;
 mod preview;
@@ -83,7 +81,6 @@ mod session;
 mod staff;
 pub mod status;
 mod study;
-#[doc(hidden)]
 pub mod surveillance;
 mod system;
 mod transaction;
@@ -99,24 +96,19 @@ pub use case::{CaseFile, CaseRevision};
 pub use catalogue::{CatalogueEntry, Description, UnmappedShare, Variable, Years};
 pub use contract::{ContractPlan, ContractTitle};
 pub use custody::{Committee, Partials};
-#[doc(hidden)]
 pub use duty::{Duty, DutyKind};
 pub use event::Event;
-#[doc(hidden)]
 pub use holder::{Attestation, DeletionList, DeletionListRequest};
-#[doc(hidden)]
 pub use hosting::{HostedProject, OpenRun, RunnerCall, RunnerMessage, RunnerReply, RunnerReport};
 pub use job_review::{HeldAnswer, HoldReason, SmallSelections};
 pub use list::List;
 pub use medveil_ledger::Facts;
 pub use message::Empty;
 pub use operator_token::OperatorToken;
-#[doc(hidden)]
 pub use overview::{
     Activity, CountRange, CountedEvent, DataFlow, MonthlyCounts, OverdueDeletion, Overview,
 };
 pub use patient::{Earning, Earnings, EnrolmentSignIn, Inclusion, PatientConsents, StudySummary};
-#[doc(hidden)]
 pub use preview::{
     CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, ReleasePreview, ReleaseStatement,
 };
@@ -144,11 +136,9 @@ pub use transaction::{
     ActionFields, BatchError, BatchResult, BatchResults, Included, Outcome, Refused, Submission,
     Transaction, TransactionState, Waiting,
 };
-#[doc(hidden)]
 pub use voting::{Voter, VoterState, Voting};
 
 /// Shared with the other crates of this workspace. Not a stable interface.
-#[doc(hidden)]
 pub mod internal {
     pub use crate::message::Message;
     pub use crate::refusal::{line_at, parse_toml, toml_fault};

@@ -10,7 +10,6 @@ pub trait Message {
 
 /// Builds a non-exhaustive message from a struct literal, so that a forgotten field is a compile
 /// error. For this workspace only: a new field breaks every use.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! build {
     ($message:ident { $($fields:tt)* }) => {{
@@ -47,7 +46,6 @@ macro_rules! messages {
                 type Fields = Fields;
             }
 
-            #[doc(hidden)]
             impl From<Fields> for $name {
                 fn from(Fields { $($field),* }: Fields) -> Self {
                     Self { $($field),* }

@@ -56,7 +56,6 @@ messages! {
 }
 
 /// What the steward of a dataset without a confirmed source dictionary must do.
-#[doc(hidden)]
 pub const CONFIRM_DICTIONARY: Text = Text {
     en: "The data steward confirms the columns in the node's folder, with `medveil review SOURCE \
          --plan PLAN --schema plans/schemas/LABEL.toml`. Waiting releases then continue.",
@@ -111,7 +110,6 @@ impl ReleasePreview {
     }
 
     /// Whether the release waits for a confirmed source dictionary.
-    #[doc(hidden)]
     pub fn lacks_dictionary(&self) -> bool {
         self.obstacle.as_ref().is_some_and(|obstacle| obstacle.reason == "custodian.unconfirmed")
     }

@@ -130,7 +130,6 @@ messages! {
         pub status: String,
         /// The end of its voting period, in milliseconds since 1970. Before rules 5, only the
         /// height `expires` ends it.
-        #[doc(hidden)]
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub until_ms: Option<u64>,
     }

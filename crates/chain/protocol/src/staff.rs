@@ -41,7 +41,6 @@ impl Person {
     }
 
     /// Whether a text is one plain e-mail address: dot-atoms around an `@` (RFC 5322, 3.4.1).
-    #[doc(hidden)]
     pub fn is_valid_email(text: &str) -> bool {
         let is_dot_atom = |part: &str, marks: &str| {
             let is_allowed = |sign: char| sign.is_ascii_alphanumeric() || marks.contains(sign);

@@ -16,7 +16,6 @@ messages! {
         /// The height from which lists are complete.
         pub indexed_since: u64,
         /// Which validators vote. Older nodes omit it.
-        #[doc(hidden)]
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub voting: Option<crate::Voting>,
     }

@@ -29,7 +29,6 @@ mod http;
 mod tls;
 mod tunnel;
 
-#[doc(hidden)]
 pub use {
     consensus::{HANDSHAKE_TIMEOUT, Transport},
     directory::{Directory, split_address},

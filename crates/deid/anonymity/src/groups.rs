@@ -141,7 +141,6 @@ impl Groups {
     }
 
     /// The same as a list, which takes the place of the pairs in memory, with its level.
-    #[doc(hidden)]
     pub fn into_sizes(mut self) -> (Vec<(u64, u64)>, u32) {
         self.settle();
         let (mut read, mut written) = (0, 0);

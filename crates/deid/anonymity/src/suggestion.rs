@@ -8,7 +8,6 @@ pub fn suggest<'a>(word: &str, candidates: impl Iterator<Item = &'a str>) -> Opt
 }
 
 /// Like [`suggest`], in both languages.
-#[doc(hidden)]
 pub fn did_you_mean<'a>(word: &str, candidates: impl Iterator<Item = &'a str>) -> Option<Message> {
     candidates
         .map(|candidate| (strsim::damerau_levenshtein(word, candidate), candidate))

@@ -4,7 +4,6 @@ use medveil_words::Text;
 
 /// The sorts of medical content that are counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ContentKind {
     /// The value of an observation, or an answer.
     Result,

@@ -71,7 +71,6 @@ impl DeliveryTerms {
 
 /// How a delivery differs from the one before it. These figures are for the steward only.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct DeliveryCounts {
     /// The number of the delivery, from 1.
     pub number: u32,
@@ -92,7 +91,6 @@ pub struct DeliveryCounts {
 /// How the deliveries of a study show a patient's quasi-identifiers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Labels {
     /// Alike in all deliveries, so the measured risk holds for a recipient who has them all.
     Frozen,

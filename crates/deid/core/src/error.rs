@@ -354,7 +354,6 @@ impl TableError {
     }
 
     /// Marks this error as one of the population's table.
-    #[doc(hidden)]
     pub fn of_population(self) -> Self {
         TableError::new(Trouble::Population(Box::new(self)))
     }

@@ -37,7 +37,6 @@ pub struct Extract {
 }
 
 /// What a study's earlier releases tell of a table.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct Recalled {
     /// The names of the dates that had days shared by many patients, and of the durations that led
@@ -55,7 +54,6 @@ type FirstRecords = BTreeMap<(String, Notice), u64>;
 
 /// Something in a cell that the steward should know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Notice {
     /// The residual check removed one of the run's own identifiers.
     Residual(Kind),
@@ -66,13 +64,10 @@ pub enum Notice {
     /// An age was removed, because it and a later date show the patient to be among the oldest.
     ImpliedAge,
     /// A cell of a confirmed column is certainly of this kind.
-    #[doc(hidden)]
     Contradiction(Kind),
     /// A cell of a confirmed column resembles this kind, and was released.
-    #[doc(hidden)]
     Resemblance(Kind),
     /// A kept column repeats the protected column with this index.
-    #[doc(hidden)]
     Copy(usize),
 }
 
@@ -93,7 +88,6 @@ impl Extract {
         Extract { index, ..self }
     }
 
-    #[doc(hidden)]
     pub fn into_index(self) -> Index {
         self.index
     }
@@ -105,13 +99,11 @@ impl Extract {
     }
 
     /// Gives the names that renamed files have in the input. They may be patients' numbers.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_input_names(self, input_names: BTreeMap<String, String>) -> Extract {
         Extract { input_names, ..self }
     }
 
-    #[doc(hidden)]
     pub fn input_name<'a>(&'a self, file: &'a str) -> &'a str {
         self.input_names.get(file).map_or(file, String::as_str)
     }
@@ -123,7 +115,6 @@ impl Extract {
     }
 
     /// Also withholds what the study's list leaves out of the schema.
-    #[doc(hidden)]
     #[must_use]
     pub fn limited_by(mut self, plan: &Plan) -> Extract {
         self.selection = Selection::new(plan, &self.schema);
@@ -133,7 +124,6 @@ impl Extract {
         self
     }
 
-    #[doc(hidden)]
     pub fn selection(&self) -> &Selection {
         &self.selection
     }
@@ -144,13 +134,11 @@ impl Extract {
     }
 
     /// Under rules 4, removes the comments and conclusions of FHIR that the plan would clean.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_comments_withheld(self, withholds_comments: bool) -> Extract {
         Extract { withholds_comments, ..self }
     }
 
-    #[doc(hidden)]
     pub fn withholds_comments(&self) -> bool {
         self.withholds_comments
     }
@@ -167,73 +155,61 @@ impl Extract {
     }
 
     /// Says which records of a larger file each input has. This replaces a list of their positions.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_selected(self, selected: BTreeMap<String, Arc<RecordSet>>) -> Extract {
         Extract { selected, ..self }
     }
 
-    #[doc(hidden)]
     pub fn selected(&self) -> &BTreeMap<String, Arc<RecordSet>> {
         &self.selected
     }
 
     /// Names needed columns of the plan that the recipient has not requested.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_waived(self, waived: BTreeSet<String>) -> Extract {
         Extract { waived, ..self }
     }
 
-    #[doc(hidden)]
     pub fn waived(&self) -> &BTreeSet<String> {
         &self.waived
     }
 
     /// Makes the run refuse while a question about its columns is open.
-    #[doc(hidden)]
     #[must_use]
     pub fn requiring_review(self, requires_review: bool) -> Extract {
         Extract { requires_review, ..self }
     }
 
-    #[doc(hidden)]
     pub fn requires_review(&self) -> bool {
         self.requires_review
     }
 
     /// Makes the run refuse a draft.
-    #[doc(hidden)]
     #[must_use]
     pub fn requiring_confirmation(self, requires_confirmation: bool) -> Extract {
         Extract { requires_confirmation, ..self }
     }
 
-    #[doc(hidden)]
     pub fn requires_confirmation(&self) -> bool {
         self.requires_confirmation
     }
 
     /// Adds what earlier releases tell, by file, for a study that has no record.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_recalled(self, recalled: BTreeMap<String, Recalled>) -> Extract {
         Extract { recalled, ..self }
     }
 
-    #[doc(hidden)]
     pub fn recalled(&self) -> &BTreeMap<String, Recalled> {
         &self.recalled
     }
 
     /// Adds the number of open questions, for the receipt.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_open_questions(self, open_questions: Option<usize>) -> Extract {
         Extract { open_questions, ..self }
     }
 
-    #[doc(hidden)]
     pub fn open_questions(&self) -> Option<usize> {
         self.open_questions
     }
@@ -263,7 +239,6 @@ impl Extract {
     }
 
     /// `record` counts from 0.
-    #[doc(hidden)]
     pub fn notice(&self, file: &str, column: &str, notice: Notice, record: u64) {
         let mut notices = self.notices.lock().unwrap_or_else(PoisonError::into_inner);
         let notices = notices.entry(file.to_owned()).or_default();
@@ -271,12 +246,10 @@ impl Extract {
         *first = (record + 1).min(*first);
     }
 
-    #[doc(hidden)]
     pub fn text_issues(&self) -> MutexGuard<'_, TextIssues> {
         self.text_issues.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    #[doc(hidden)]
     pub fn is_workbook(&self, file: &str) -> bool {
         self.workbooks.contains(file)
     }

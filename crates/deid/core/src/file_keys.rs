@@ -23,7 +23,6 @@ pub struct FileKeys {
 
 impl FileKeys {
     /// Replaces the detected kinds by the known ones.
-    #[doc(hidden)]
     pub fn use_known_kinds(&self, findings: &mut [ColumnFinding]) {
         let Some(kinds) = &self.kinds else { return };
         for finding in findings {

@@ -49,7 +49,6 @@ impl fmt::Display for ImageId {
 /// The steward's decision about an image. Later variants are stricter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ImageDecision {
     /// It shows no identifier. Only the plan's own masks are applied.
     Keep,
@@ -70,7 +69,6 @@ pub type ImageDecisions = BTreeMap<ImageId, ImageDecision>;
 
 /// The reasons why a file of decisions is refused.
 #[derive(Debug, PartialEq, Eq, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum ImageDecisionsError {
     /// A line is not a decision.
     #[error("line {0}: expected `keep`, `cover` or `reject`, and an image id from the sheet")]
@@ -170,7 +168,6 @@ impl PendingImages {
 }
 
 /// An image that was covered or withheld.
-#[doc(hidden)]
 pub struct PendingImage {
     pub id: ImageId,
     /// Its path in the inputs.
@@ -182,7 +179,6 @@ pub struct PendingImage {
 }
 
 /// One frame before covering.
-#[doc(hidden)]
 pub struct Preview {
     pub png: Vec<u8>,
     /// The columns and rows of the frame. The picture may have fewer.

@@ -29,22 +29,18 @@ pub struct Job<'a> {
 
 impl Job<'_> {
     /// The largest [block size](Self::block_size).
-    #[doc(hidden)]
     pub const LARGEST_BLOCK: usize = 256 << 10;
 
     /// The [memory](Self::memory) of a run whose user has asked for none.
-    #[doc(hidden)]
     pub const DEFAULT_MEMORY: usize = 128_000_000;
 
     /// Whether the run should trade some speed for a lower peak of memory.
-    #[doc(hidden)]
     pub fn saves_memory(&self) -> bool {
         self.memory < Job::DEFAULT_MEMORY
     }
 
     /// The memory of which caches take their shares. A small cache of a large extract is seldom
     /// hit, so a run that [saves memory](Self::saves_memory) leaves more to its indexes.
-    #[doc(hidden)]
     pub fn cache_memory(&self) -> usize {
         if self.saves_memory() { self.memory / 8 } else { self.memory }
     }

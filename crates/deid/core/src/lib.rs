@@ -24,38 +24,30 @@
 #[macro_use]
 mod macros;
 
-#[doc(hidden)]
 pub mod account;
 pub mod action;
-#[doc(hidden)]
 pub mod as_json;
 pub mod assess;
 pub mod codes;
-#[doc(hidden)]
 pub mod content;
 pub mod csv;
 pub mod decisions;
-#[doc(hidden)]
 pub mod delivery;
 pub mod detect;
 pub mod error;
 pub mod extract;
 pub mod fhirpath;
 pub mod file_keys;
-#[doc(hidden)]
 pub mod flat;
 pub mod hierarchy;
-#[doc(hidden)]
 pub mod identity;
 pub mod image_review;
-#[doc(hidden)]
 pub mod input;
 pub mod job;
 pub mod known_list;
 pub mod linked_codes;
 pub mod loss;
 pub mod merkle;
-#[doc(hidden)]
 pub mod needs;
 pub mod order;
 pub mod persons;
@@ -63,18 +55,14 @@ pub mod pipeline;
 pub mod plan;
 mod prf;
 pub mod receipt;
-#[doc(hidden)]
 pub mod record_set;
 pub mod reidentify;
-#[doc(hidden)]
 pub mod relabel;
 pub mod rounding;
-#[doc(hidden)]
 pub mod rules;
 mod sha256;
 mod sm3;
 pub mod study;
-#[doc(hidden)]
 pub mod text_issues;
 pub mod workload;
 

@@ -18,7 +18,6 @@ use crate::study::{Prf, Suite};
 
 mod stretch;
 
-#[doc(hidden)]
 pub use stretch::{Cutter, Stretch};
 
 /// A hash of a tree.
@@ -311,12 +310,10 @@ pub fn head_of_path(
 }
 
 /// `[u8; 32]` as hexadecimal text.
-#[doc(hidden)]
 pub mod hex_hash {
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};
 
-    #[doc(hidden)]
     pub fn serialize<S: Serializer>(hash: &[u8; 32], s: S) -> Result<S::Ok, S::Error> {
         s.serialize_str(&hex::encode(hash))
     }

@@ -44,7 +44,6 @@ impl Order {
 
     /// The order for a table that is no file, and has no size. The key of the output's leaves takes
     /// its place, so each release has an order of its own.
-    #[doc(hidden)]
     pub fn of_parts(keys: &FileKeys) -> Order {
         let tag = keys.output_leaves.tag(&[b"order"]);
         Order::new(&keys.noise, u64::from_be_bytes(std::array::from_fn(|at| tag[at])))
@@ -59,7 +58,6 @@ impl Order {
     }
 
     /// The [rank](Order::rank) for each place. The processor encrypts several blocks at once.
-    #[doc(hidden)]
     pub fn ranks(&self, places: impl Iterator<Item = u64>) -> Vec<u128> {
         const BATCH: usize = 128;
         let mut ranks = Vec::with_capacity(places.size_hint().1.unwrap_or(0));
@@ -198,7 +196,6 @@ impl<'a> Outgoing<'a> {
     }
 
     /// Like [`finish`](Self::finish), with up to so many threads to sort the buckets.
-    #[doc(hidden)]
     pub fn finish_on(mut self, threads: NonZeroUsize) -> io::Result<Side> {
         if let Some(shuffle) = self.shuffle.take() {
             // Two threads keep the writer busy. More would only hold more buckets.

@@ -47,12 +47,10 @@ pub struct Persons {
     /// The fingerprint of each released record of a patient.
     records: Groups,
     /// For each earlier release: the patient behind each pseudonym.
-    #[doc(hidden)]
     pub ties: Vec<FingerprintMap<u64>>,
 }
 
 impl Persons {
-    #[doc(hidden)]
     pub fn new(ties: usize) -> Persons {
         Persons { ties: vec![FingerprintMap::default(); ties], ..Persons::default() }
     }
@@ -108,14 +106,12 @@ impl Persons {
     }
 
     /// Finishes the collection after the last record was added.
-    #[doc(hidden)]
     pub fn complete(mut self) -> Persons {
         self.records.settle();
         self
     }
 
     /// Adds the patients of another part of the table.
-    #[doc(hidden)]
     pub fn absorb(&mut self, part: Persons) -> Result<(), TableError> {
         self.signatures.reserve(part.signatures.len());
         self.counts.reserve(part.counts.len());

@@ -77,7 +77,6 @@ where
 }
 
 /// Applies `work` to a few large items on several threads, and returns the results in order.
-#[doc(hidden)]
 pub fn map<I: Sync, O: Send>(
     threads: NonZeroUsize,
     items: &[I],
@@ -98,7 +97,6 @@ pub fn map<I: Sync, O: Send>(
 }
 
 /// Does two jobs, at the same time if there are two threads.
-#[doc(hidden)]
 pub fn join<A: Send, B>(
     threads: NonZeroUsize,
     first: impl FnOnce() -> A + Send,

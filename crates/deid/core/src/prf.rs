@@ -54,7 +54,6 @@ impl Prf {
     }
 
     /// Like [`tags`](Prf::tags), for bodies that may own their bytes.
-    #[doc(hidden)]
     pub fn tags_of(&self, lead: &[u8], bodies: impl Iterator<Item: AsRef<[u8]>>) -> Vec<[u8; 32]> {
         let is_alone = matches!(bodies.size_hint(), (_, Some(0 | 1)));
         match self.lanes().zip(self.message(lead, &[])) {
@@ -64,7 +63,6 @@ impl Prf {
     }
 
     /// The means to compute many tags in parallel, if that is faster than one by one.
-    #[doc(hidden)]
     #[inline]
     pub fn lanes(&self) -> Option<Lanes> {
         Lanes::new(match self {

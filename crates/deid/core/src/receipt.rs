@@ -58,7 +58,6 @@ const ROSTER: &str = "patients_commitment";
 const OPEN_QUESTIONS: &str = "open_questions";
 
 /// The key for [`Receipt::common_days`], in the same place.
-#[doc(hidden)]
 pub const COMMON_DAYS: &str = "common_days";
 
 /// The highest number of files for which receipt and report describe each file in full.
@@ -359,7 +358,6 @@ impl Receipt {
     }
 
     /// The tags of the days that were removed because many patients of the study share them.
-    #[doc(hidden)]
     pub fn common_days(&self) -> BTreeSet<String> {
         BTreeSet::deserialize(&self.run_entries()[COMMON_DAYS]).unwrap_or_default()
     }
@@ -382,7 +380,6 @@ impl Receipt {
     }
 
     /// Whether the study has the table of patients that the run had, or neither has one.
-    #[doc(hidden)]
     pub fn has_roster_of(&self, study: &Study) -> bool {
         let committed = self.run_entries()[ROSTER].as_str();
         committed == study.roster_commitment(&self.output_leaf_key).as_deref()

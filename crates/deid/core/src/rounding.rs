@@ -80,7 +80,6 @@ pub struct RoundingSteps {
 }
 
 impl RoundingSteps {
-    #[doc(hidden)]
     pub fn of(records: u64) -> RoundingSteps {
         let parts = match records {
             0..100 => 1,
@@ -91,13 +90,11 @@ impl RoundingSteps {
     }
 
     /// The step of shares that compare the release with the input.
-    #[doc(hidden)]
     pub fn step(self) -> f64 {
         1.0 / self.parts as f64
     }
 
     /// The step of the shares in [`Found`].
-    #[doc(hidden)]
     pub fn found_step(self) -> f64 {
         self.step() / 10.0
     }
@@ -133,7 +130,6 @@ impl RoundingSteps {
         u64::try_from(steps * u128::from(self.records) / parts).unwrap_or(u64::MAX)
     }
 
-    #[doc(hidden)]
     pub fn counts(self, counts: Counts) -> Counts {
         Counts {
             kept: self.count(counts.kept),
@@ -208,7 +204,6 @@ impl RoundingSteps {
 
     /// The search also counts suppressed records at finer levels than those of the release, so its
     /// figures are rounded, too.
-    #[doc(hidden)]
     pub fn search(self, exact: &Searched) -> Searched {
         let column = |column: &SearchedColumn| SearchedColumn {
             values: magnitude(column.values),

@@ -33,7 +33,6 @@ pub const NEWEST: u32 = 6;
 
 /// The behaviour of a run: the settings of each component, and the promises that span several.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Rules {
     /// The version, for receipts and messages.
     pub version: u32,
@@ -49,13 +48,10 @@ pub struct Rules {
     pub follows_dictionary: bool,
     /// Whether the dictionary says where each variable is and what it means, so that no later
     /// stage guesses.
-    #[doc(hidden)]
     pub describes_variables: bool,
     /// Whether a study may list its variables, and a coarsened value contains the true one.
-    #[doc(hidden)]
     pub keeps_values_true: bool,
     /// Whether a delivery may be an increment, and states the risk of the earlier ones too.
-    #[doc(hidden)]
     pub allows_increments: bool,
     /// Whether a patient keeps the same demographic labels in all deliveries of a study.
     pub freezes_labels: bool,
@@ -105,7 +101,6 @@ pub enum TableRepair {
 
 /// How the cells of tables are transformed, counted and written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct TableRules {
     /// Whether an extract with too many tables or columns is refused.
     pub limits_size: bool,
@@ -121,7 +116,6 @@ pub struct TableRules {
 
 /// How FHIR resources, DICOM objects, messages and documents are cleaned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RecordRules {
     /// Whether conditional FHIR references are resolved across files.
     pub resolves_conditional_references: bool,
@@ -137,10 +131,8 @@ pub struct RecordRules {
     pub uses_first_text_model: bool,
     /// Whether a field's own guard comes before the rule for its kind: a city does not pass for the
     /// state of the same name, and a required HL7 field is never left empty.
-    #[doc(hidden)]
     pub guards_fields: bool,
     /// Whether cleaned texts keep doses, thresholds and exposures, and past ages as bands.
-    #[doc(hidden)]
     pub keeps_clinical_facts: bool,
 }
 
@@ -309,13 +301,11 @@ pub(crate) fn is_known(version: u32) -> bool {
 }
 
 /// Whether runs under this version of the rules infer a schema.
-#[doc(hidden)]
 pub fn infers_schema(version: u32) -> bool {
     version > OLDEST
 }
 
 /// Whether this version of the rules lists every patient for deletion whom an export lacks.
-#[doc(hidden)]
 pub fn assumes_complete_exports(version: u32) -> bool {
     version == 5
 }
@@ -332,7 +322,6 @@ pub fn had_former_pseudonyms(engine: &str) -> bool {
 
 /// The text of a built-in plan for copying. One of Medveil 0.2 gets a rule that states its version,
 /// so that the copy gives the same release under any name.
-#[doc(hidden)]
 pub fn stating_rules(text: &str) -> String {
     let is_implied = Plan::from_toml(text).is_ok_and(|plan| is_builtin_of_0_2(&plan));
     let statement = "\n# The rules of Medveil 0.2, whatever this plan is called\n\n[[rule]]\n\

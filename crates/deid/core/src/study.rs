@@ -112,20 +112,17 @@ impl MasterKey {
     }
 
     /// Adds the steward's table of patients, which is secret and needed to repeat a run.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_roster(self, roster: Roster) -> Self {
         MasterKey { roster: Some(Arc::new(roster)), ..self }
     }
 
     /// Notes the key's file. The records of its studies are beside it.
-    #[doc(hidden)]
     #[must_use]
     pub fn stored_in(self, file: &Path) -> Self {
         MasterKey { file: Some(file.to_owned()), ..self }
     }
 
-    #[doc(hidden)]
     pub fn file(&self) -> Option<&Path> {
         self.file.as_deref()
     }
@@ -223,9 +220,7 @@ pub struct Study {
 }
 
 /// Who gets a study's releases and why, in the steward's words. Only reports read it.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Handover {
     pub recipient: Option<String>,
     pub purpose: Option<String>,
@@ -238,7 +233,6 @@ impl Handover {
 }
 
 /// Where the record of a study's choices is kept.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct RecordPlace {
     /// The record lies beside this file.
@@ -318,29 +312,24 @@ impl Study {
         Study { recipient, ..self }
     }
 
-    #[doc(hidden)]
     pub fn recipient(&self) -> Recipient {
         self.recipient
     }
 
     /// A copy of the last run's measurement for `Document::new`, whose published arguments have no
     /// other place for it. All other code uses the measurement that the run returns.
-    #[doc(hidden)]
     pub fn measurement(&self) -> Option<Measurement> {
         self.measurement.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    #[doc(hidden)]
     pub fn set_measurement(&self, measurement: Option<Measurement>) {
         *self.measurement.lock().unwrap_or_else(PoisonError::into_inner) = measurement;
     }
 
-    #[doc(hidden)]
     pub fn handover(&self) -> Handover {
         self.handover.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    #[doc(hidden)]
     pub fn set_handover(&self, handover: Handover) {
         *self.handover.lock().unwrap_or_else(PoisonError::into_inner) = handover;
     }
@@ -363,13 +352,11 @@ impl Study {
     }
 
     /// States whether the study's id is the label of a dataset that was registered under its key.
-    #[doc(hidden)]
     #[must_use]
     pub fn registered(self, is_registered: bool) -> Self {
         Study { is_registered, ..self }
     }
 
-    #[doc(hidden)]
     pub fn is_registered(&self) -> bool {
         self.is_registered
     }
@@ -434,7 +421,6 @@ impl Study {
     }
 
     /// Sets whether date shifts follow from the patients' linked codes.
-    #[doc(hidden)]
     #[must_use]
     pub fn sharing_shifts(self, shares_shifts: bool) -> Self {
         Study { shares_shifts, ..self }
@@ -491,7 +477,6 @@ impl Study {
 }
 
 /// Patient identity.
-#[doc(hidden)]
 impl Study {
     #[must_use]
     pub fn with_patients(self, index: PatientIndex) -> Self {
@@ -595,7 +580,6 @@ impl Study {
 }
 
 /// [Deliveries](crate::delivery).
-#[doc(hidden)]
 impl Study {
     /// Makes a run the delivery after the one that left this register. The first gets an empty one.
     #[must_use]
@@ -682,7 +666,6 @@ enum Positions {
 }
 
 impl NoiseKey {
-    #[doc(hidden)]
     pub fn file(&self) -> &str {
         &self.file
     }
@@ -697,7 +680,6 @@ impl NoiseKey {
     }
 
     /// Like [`at`](Self::at), for a part that is too large for a list.
-    #[doc(hidden)]
     pub fn of_selected(self, first: u64, records: Arc<RecordSet>) -> Self {
         NoiseKey { first, positions: Some(Positions::Selected(records)), ..self }
     }
@@ -749,7 +731,6 @@ impl NoiseKey {
     }
 
     /// Like [`records`](Self::records), but a record is made only when it is used.
-    #[doc(hidden)]
     pub fn lazy_records<'a>(&'a self, first: u64, leaves: &'a [[u8; 32]]) -> LazyRecords<'a> {
         let batches = leaves.chunks(LazyRecords::BATCH).map(|_| OnceCell::new()).collect();
         LazyRecords { noise: self, first, leaves, batches }
@@ -757,7 +738,6 @@ impl NoiseKey {
 }
 
 /// The random choices for consecutive records, by row. Most plans need those of few records.
-#[doc(hidden)]
 pub struct LazyRecords<'a> {
     noise: &'a NoiseKey,
     first: u64,
@@ -796,7 +776,6 @@ impl<'a> std::ops::Index<usize> for LazyRecords<'a> {
 
 /// Makes the keys of the [random streams](Record::rng) of several records at once, if this machine
 /// can do that faster than one by one.
-#[doc(hidden)]
 pub fn prepare<'a>(records: impl Iterator<Item = &'a Record<'a>>) {
     let mut records = records.peekable();
     let Some(prf) =
@@ -824,7 +803,6 @@ pub struct Record<'a> {
 
 impl Record<'_> {
     /// The record's leaf in the Merkle tree of the input.
-    #[doc(hidden)]
     pub fn leaf(&self) -> &[u8; 32] {
         &self.leaf
     }
@@ -841,7 +819,6 @@ impl Record<'_> {
     }
 
     /// The file of the record, and its index there.
-    #[doc(hidden)]
     #[inline]
     pub fn origin(&self) -> (Arc<str>, u64) {
         (Arc::clone(&self.noise.file), self.index)

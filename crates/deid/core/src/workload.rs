@@ -28,7 +28,6 @@ pub struct WorkloadTrial {
 
 /// The results of a workload on one table.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct TableWorkload {
     /// The analyses that ran.
     #[serde(flatten)]
@@ -67,7 +66,6 @@ impl WorkloadTrial {
 
     /// Samples the `rows` of a block that starts at record `first`. `cell` returns the raw and the
     /// released value in a row and column.
-    #[doc(hidden)]
     pub fn add<'a>(
         &self,
         findings: &[&ColumnFinding],
@@ -150,7 +148,6 @@ impl WorkloadTrial {
         })
     }
 
-    #[doc(hidden)]
     pub fn results(&self) -> BTreeMap<String, TableWorkload> {
         self.state().results.clone()
     }

@@ -51,7 +51,6 @@ pub struct Extract {
 }
 
 /// An [`Extract`] without a readable copy on the disk.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct SpooledExtract {
     pub parquet: Spooled,
@@ -81,7 +80,6 @@ impl Database {
     ///
     /// # Errors
     /// The same. One about invalid text counts the cells, and says how to accept them.
-    #[doc(hidden)]
     pub fn extract_with_losses(
         &self,
         query: &Query,

@@ -58,6 +58,5 @@ pub use database::Database;
 pub use error::DatabaseError;
 pub use extract::{Extract, Limits, SpooledExtract};
 pub use load::Table;
-#[doc(hidden)]
 pub use loss::Loss;
 pub use query::Query;

@@ -8,7 +8,6 @@ use medveil_errors::{Message, message, phrase};
 
 /// The unreadable cells of one column. They are read as null.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Loss {
     pub table: String,
     pub column: String,

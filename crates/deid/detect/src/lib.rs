@@ -50,7 +50,6 @@
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::{cell, code, dictionary, kind};
 
-#[doc(hidden)]
 pub mod answers;
 mod column;
 mod finding;

@@ -158,7 +158,6 @@ impl Executor {
     }
 
     /// The number of encapsulated documents that were withheld or emptied since the last call.
-    #[doc(hidden)]
     pub fn take_lost_documents(&self) -> u64 {
         self.lost_documents.swap(0, Ordering::Relaxed)
     }
@@ -178,7 +177,6 @@ impl Executor {
     /// [unpooled](Plan::prepare_unpooled), so a recoder must follow.
     /// It gets the released date of the study as one more value, and puts the label of the
     /// patient's first age in its place.
-    #[doc(hidden)]
     pub fn rebind(
         &mut self,
         plan: &Plan,
@@ -190,13 +188,11 @@ impl Executor {
     }
 
     /// Sets the receiver of the rows of all later images.
-    #[doc(hidden)]
     pub fn set_sink(&mut self, sink: Option<Sink>) {
         self.sink = sink;
     }
 
     /// Sets what compares the values of all later records before and after their labels.
-    #[doc(hidden)]
     pub fn set_amendments(&mut self, amendments: Arc<Amendments>) {
         self.amendments = Some(amendments);
     }
@@ -210,7 +206,6 @@ impl Executor {
     }
 
     /// Sets the labels of the visits in all later images.
-    #[doc(hidden)]
     pub fn set_labeller(&mut self, labeller: Labeller) {
         self.labeller = Some(labeller);
     }

@@ -17,7 +17,6 @@ use crate::part10::{Frame, text_of};
 
 /// The identifying attributes of a file. Those that are absent or unreadable are empty.
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct Instance {
     /// SOP Class UID.
     pub class: String,

@@ -12,7 +12,6 @@ use crate::part10::Frame;
 
 /// Adds the patient of a file, reading no more of it than necessary, and at most `limit` bytes. A
 /// malformed image is left to the release, which reports it.
-#[doc(hidden)]
 pub fn link(mut file: impl Read, limit: usize, linker: &mut Linker) -> io::Result<()> {
     let (mut head, mut elements) = (Vec::new(), Vec::new());
     loop {

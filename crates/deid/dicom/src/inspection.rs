@@ -61,7 +61,6 @@ pub(crate) struct Inspection {
 
 /// What a run did with the pixels of its images.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PixelCounts {
     /// Images released with covered areas.
     pub covered: u64,

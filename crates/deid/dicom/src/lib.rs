@@ -47,7 +47,6 @@ mod cover;
 mod dates;
 mod devices;
 mod element;
-#[doc(hidden)]
 pub mod exchange;
 mod faces;
 mod facts;
@@ -92,14 +91,12 @@ mod walk;
 pub use clean::{Executor, Outcome, Released, Scratch};
 pub use fault::{Fault, FilesError, ImageError, PlanFault, RuleFault};
 pub use files::{Done, FORMAT, Image, Reason, Terms, deidentify, dry_run, hash};
-#[doc(hidden)]
 pub use identity::link;
 pub use inspection::PixelCounts;
 pub use part10::is_image;
 pub use people::spec;
 pub use pixels::Withheld;
 pub use place::{Place, PlaceError};
-#[doc(hidden)]
 pub use reading::read_patient;
 pub use reading::{attributes, patient, people_in};
 pub use recode::{Recoder, recoded_attributes};

@@ -35,7 +35,6 @@ pub fn people_in(head: &[u8], limit: usize) -> Option<(String, Vec<(Kind, String
 }
 
 /// Likewise, the patient's number and [attributes](crate::recoded_attributes).
-#[doc(hidden)]
 pub fn read_patient(head: &[u8], limit: usize) -> Option<(String, Vec<String>)> {
     read_head(head, limit, |set| (set.text(PATIENT_ID), crate::flat::attributes(set)))
 }

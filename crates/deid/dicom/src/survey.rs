@@ -40,7 +40,6 @@ pub fn scan(
 }
 
 /// As [`scan`], and reports each image that cannot be read.
-#[doc(hidden)]
 pub fn scan_checked(
     images: &[Image],
     options: Options,

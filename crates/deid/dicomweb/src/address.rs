@@ -37,7 +37,6 @@ enum Credentials {
 }
 
 /// The place of a secret.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Secret {
     Variable(String),

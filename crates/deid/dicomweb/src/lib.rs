@@ -40,11 +40,9 @@ mod multipart;
 mod pacs;
 mod study;
 
-#[doc(hidden)]
 pub use address::Secret;
 pub use address::{Address, AddressError, SecretError};
 pub use error::PacsError;
-#[doc(hidden)]
 pub use pacs::http_agent;
 pub use pacs::{Pacs, Retrieved};
 pub use study::Study;

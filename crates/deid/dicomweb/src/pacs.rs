@@ -81,7 +81,6 @@ const AS_STORED: &str = "multipart/related; type=\"application/dicom\"; transfer
 const HEAD: usize = 132;
 
 /// An HTTP client that goes only where it is sent. Without TLS, it loads no certificates.
-#[doc(hidden)]
 pub fn http_agent(with_tls: bool) -> Agent {
     let config = Agent::config_builder()
         .http_status_as_error(false)

@@ -7,7 +7,6 @@ use medveil_errors::{Coded, Message, phrase, recall, term};
 
 /// The reasons why a transfer fails. They hold no patient data and never quote the peer.
 #[derive(Debug, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum DimseError {
     /// An invalid address or option.
     #[error("invalid DICOM address: {0}")]

@@ -27,7 +27,6 @@ pub struct Inbox {
 
 /// Something that the operator of an [`Inbox`] should know.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Event {
     /// The study in this folder is ready. The counts are those of the latest transfer.
     Received(PathBuf, Counts),

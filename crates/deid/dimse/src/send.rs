@@ -76,7 +76,6 @@ impl<'a> OutgoingStudy<'a> {
 /// The result of sending a study.
 #[derive(Debug, Default)]
 #[must_use]
-#[non_exhaustive]
 pub struct Sent {
     /// The images that the receiver confirmed.
     pub images: usize,

@@ -15,7 +15,6 @@ use crate::error::DimseError;
 
 /// The images of a transfer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Counts {
     /// Distinct instances.
     pub images: u64,

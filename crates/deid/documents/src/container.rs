@@ -8,7 +8,6 @@ use crate::{
 
 /// A format that holds one note.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Container {
     /// Word, since 2007.
     Docx,
@@ -23,7 +22,6 @@ pub enum Container {
 
 /// The text of a document.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct Extracted {
     /// Line feeds end paragraphs and rows, and tabs separate cells.
     pub text: String,
@@ -69,7 +67,6 @@ impl Container {
     }
 
     /// As [`extract`](Self::extract), by one version of the readers.
-    #[doc(hidden)]
     pub fn read(
         self,
         bytes: &[u8],
@@ -97,7 +94,6 @@ pub fn embedded_text(value: &str) -> Option<Result<String, DocumentError>> {
 }
 
 /// As [`embedded_text`], by one version of the readers.
-#[doc(hidden)]
 pub fn read_embedded(value: &str, reading: Reading) -> Option<Result<String, DocumentError>> {
     memchr::memchr2(b'\\', b'&', value.as_bytes())?;
     let draft = if value.contains(rtf::MARK) {

@@ -10,7 +10,6 @@ use crate::Extracted;
 use crate::symbols::SymbolFont;
 
 /// The version of the readers. A released plan must give the same text for ever.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Reading {
     /// Characters as they are stored, and the lines of a page as they follow each other.

@@ -12,7 +12,6 @@ pub(crate) const MAX_DEPTH: usize = 128;
 
 /// Why a document cannot be read. It never quotes the document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum DocumentError {
     /// It is encrypted.
     #[error("the document is encrypted; save a copy without a password")]

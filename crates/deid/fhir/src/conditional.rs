@@ -19,7 +19,6 @@ use crate::{FhirExecutor, scan};
 
 /// The searches of a run, with their targets.
 #[derive(Default)]
-#[doc(hidden)]
 pub struct ConditionalReferences {
     /// By resource type, then by `system|value` or by the value alone.
     searches: HashMap<String, HashMap<String, Target>>,
@@ -37,17 +36,14 @@ enum Target {
 
 impl ConditionalReferences {
     /// The highest number of different searches that are resolved.
-    #[doc(hidden)]
     pub const LIMIT: usize = 1_000_000;
 
     /// No searches yet. The targets are recorded in the extract's journal, or replayed from it.
-    #[doc(hidden)]
     pub fn journaled(extract: Option<Arc<Extract>>) -> Self {
         Self { journaled: extract, ..Self::default() }
     }
 
     /// Collects the searches in a file.
-    #[doc(hidden)]
     pub fn collect(
         &mut self,
         input: impl Read,
@@ -70,7 +66,6 @@ impl ConditionalReferences {
     }
 
     /// Looks for the targets of the collected searches in a file.
-    #[doc(hidden)]
     pub fn resolve(
         &mut self,
         input: impl Read,
@@ -107,18 +102,15 @@ impl ConditionalReferences {
         })
     }
 
-    #[doc(hidden)]
     pub fn is_empty(&self) -> bool {
         self.count == 0
     }
 
-    #[doc(hidden)]
     pub fn is_over_limit(&self) -> bool {
         self.is_over_limit
     }
 
     /// The number of different searches that match no resource, or several.
-    #[doc(hidden)]
     pub fn unresolved(&self) -> usize {
         let targets = self.searches.values().flat_map(HashMap::values);
         targets.filter(|target| !matches!(target, Target::Unique { .. })).count()

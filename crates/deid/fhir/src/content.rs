@@ -91,9 +91,7 @@ impl Content {
 }
 
 /// The content of the records of a run.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ContentCounts {
     pub medicine: ContentTally,
     pub extensions: LostExtensions,

@@ -14,9 +14,7 @@ use crate::splice::Splicer;
 use crate::walk::NONE;
 
 /// The extensions that a release lacks.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct LostExtensions {
     pub count: u64,
     /// The first of their names, in alphabetical order.

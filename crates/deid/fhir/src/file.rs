@@ -246,7 +246,6 @@ pub fn deidentify_to(
 
 /// Shows the patients of a file to the executor's recoder, and its rows to the sink. It writes
 /// nothing, and returns whether the file may have more than patients.
-#[doc(hidden)]
 pub fn dry_run(
     input: impl Read + Send,
     lines: bool,

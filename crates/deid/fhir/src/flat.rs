@@ -60,7 +60,6 @@ impl Flattener {
 }
 
 /// Shows the id and the [attributes](recode::ATTRIBUTES) of each patient in a file.
-#[doc(hidden)]
 pub fn read_patients(
     input: impl Read,
     lines: bool,

@@ -16,7 +16,6 @@ use crate::splice::{Place, Refused, Splicer};
 use crate::walk::Resource;
 
 /// Adds the patients of a file. Malformed records are left to the release, which reports them.
-#[doc(hidden)]
 pub fn link(input: impl Read, lines: bool, job: &Job<'_>, linker: &mut Linker) {
     let finder = memmem::Finder::new("\"Patient\"");
     let _ = for_each_record(input, lines, job, &finder, |record| {

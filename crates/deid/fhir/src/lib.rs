@@ -80,12 +80,10 @@ mod labels;
 mod masking;
 pub mod model;
 mod name;
-#[doc(hidden)]
 pub mod named;
 mod node;
 mod opening;
 mod outline;
-#[doc(hidden)]
 pub mod owner;
 pub mod path;
 mod pattern;
@@ -93,7 +91,6 @@ mod people;
 mod place;
 mod prefetch;
 mod primitive;
-#[doc(hidden)]
 pub mod recode;
 mod recurring;
 pub mod reference;
@@ -109,32 +106,24 @@ mod versions;
 pub mod walk;
 
 use automaton::{Automaton, Form, Policy, Program, RuleEffect, Scope};
-#[doc(hidden)]
 pub use conditional::ConditionalReferences;
-#[doc(hidden)]
 pub use content::ContentCounts;
 use content::Review;
-#[doc(hidden)]
 pub use extensions::LostExtensions;
-#[doc(hidden)]
 pub use file::dry_run;
 pub use file::{
     FhirFileError, FhirOutcome, deidentify, deidentify_to, hash as hash_file,
     hash_under as hash_file_under,
 };
-#[doc(hidden)]
 pub use flat::read_patients;
-#[doc(hidden)]
 pub use identity::link;
 use model::Model;
-#[doc(hidden)]
 pub use outline::Outline;
 use path::{Path, PathError};
 use scan::{Fault, FaultKind, Skimmer};
 use security::Labels;
 use splice::{ByKind, Prepared, Refused, Splicer, Workspace};
 pub use survey::scan as scan_file;
-#[doc(hidden)]
 pub use survey::{by_path, scan_checked};
 use walk::{Fate, Tape, Walker, What};
 
@@ -160,10 +149,8 @@ pub struct FhirExecutor {
     sink: Option<Sink>,
     amendments: Option<Arc<Amendments>>,
     /// Recodes the patients of files after the rules.
-    #[doc(hidden)]
     pub recoder: Option<recode::Recoder>,
     /// Whether the sink of a dry run needs only each patient's first day and last year.
-    #[doc(hidden)]
     pub wants_only_extremes: bool,
 }
 
@@ -415,7 +402,6 @@ impl FhirExecutor {
 
     /// Binds the actions again. If `is_recoded`, a patient's attributes are left
     /// [unpooled](Plan::prepare_unpooled), so a recoder must follow.
-    #[doc(hidden)]
     pub fn rebind(
         &mut self,
         plan: &Plan,
@@ -427,7 +413,6 @@ impl FhirExecutor {
     }
 
     /// Sets the receiver of the rows of all later files.
-    #[doc(hidden)]
     pub fn set_sink(&mut self, sink: Option<Sink>) {
         if let Some(review) = &mut self.review {
             review.flat = sink.is_some().then(Box::default);
@@ -436,7 +421,6 @@ impl FhirExecutor {
     }
 
     /// Sets the labels of the visits in all later files. They apply while there is a sink.
-    #[doc(hidden)]
     pub fn set_labeller(&mut self, labeller: Labeller) {
         if let Some(review) = &mut self.review {
             review.labeller = Some(labeller);
@@ -444,7 +428,6 @@ impl FhirExecutor {
     }
 
     /// Sets what compares the values of all later records before and after their labels.
-    #[doc(hidden)]
     pub fn set_amendments(&mut self, amendments: Arc<Amendments>) {
         self.amendments = Some(amendments);
     }
@@ -480,19 +463,16 @@ impl FhirExecutor {
     }
 
     /// Follows these references in all later files.
-    #[doc(hidden)]
     pub fn follow(&mut self, references: ConditionalReferences) {
         self.references = Arc::new(references);
     }
 
     /// The elements of patients whose direct identifiers were released unchanged so far.
-    #[doc(hidden)]
     pub fn kept_identifiers(&self) -> Vec<String> {
         self.kept.paths()
     }
 
     /// The content of the files that were released so far. `None` if the rules do not count it.
-    #[doc(hidden)]
     pub fn content(&self) -> Option<ContentCounts> {
         let counts = self.content.lock().unwrap_or_else(PoisonError::into_inner);
         self.review.is_some().then(|| counts.clone())

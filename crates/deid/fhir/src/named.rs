@@ -40,7 +40,6 @@ const NUMBERED: [&str; 7] =
 
 /// The id and the identifiers of each Patient in a record. `mentions` are the offsets of the string
 /// `"Patient"`. Where `resourceType` comes first, as it mostly does, only that resource is parsed.
-#[doc(hidden)]
 pub fn patients(record: &[u8], mentions: impl Iterator<Item = usize>) -> Vec<(String, Found)> {
     let starts = mentions.filter_map(|at| {
         let member = record[..at].trim_ascii_end().strip_suffix(b":")?.trim_ascii_end();
@@ -69,7 +68,6 @@ pub fn patients(record: &[u8], mentions: impl Iterator<Item = usize>) -> Vec<(St
 }
 
 /// The id of a RelatedPerson's patient, and the identifiers of that person.
-#[doc(hidden)]
 pub fn relative(bytes: &[u8]) -> Option<(String, Found)> {
     let (node, mut found) = (Node { bytes, at: scan::space(bytes, 0) }, Vec::new());
     look(node, "", 0, &mut found)?;

@@ -10,9 +10,7 @@ use memchr::memmem::Finder;
 use crate::file::{Block, FhirFileError, Lines, ReusedValues};
 
 /// What a file may hold. By default, it may hold anything.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Outline {
     pub lacks_patients: bool,
     pub lacks_relatives: bool,

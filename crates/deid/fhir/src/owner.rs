@@ -43,7 +43,6 @@ struct Entry {
 /// The patient of a record: the id of a `Patient`, or of the patient to whom the record refers. For
 /// a Bundle, it is the patient of all resources that belong to somebody. An unreadable record has
 /// no patient.
-#[doc(hidden)]
 pub fn patient(record: &[u8]) -> Result<Option<String>, String> {
     let text = record.strip_prefix(b"\xef\xbb\xbf").unwrap_or(record).trim_ascii();
     let Ok(resource) = serde_json::from_slice::<Resource>(text) else { return Ok(None) };

@@ -14,11 +14,9 @@ use crate::{criteria, people, scan};
 
 /// Takes a patient's raw identifier, and changes the values of the format's attributes in place. An
 /// empty value is removed.
-#[doc(hidden)]
 pub type Recoder = Arc<dyn Fn(&str, &mut [String]) + Send + Sync>;
 
 /// The names and kinds of the values that a [`Recoder`] gets.
-#[doc(hidden)]
 pub const ATTRIBUTES: [(&str, Kind); 8] = [
     ("Patient.gender", Kind::Sex),
     ("Patient.birthDate", Kind::BirthDate),

@@ -27,7 +27,6 @@ pub struct Fault {
 
 /// The reasons why bytes are refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum FaultKind {
     /// The bytes are not UTF-8.
     #[error("invalid UTF-8")]

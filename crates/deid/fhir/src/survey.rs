@@ -25,7 +25,6 @@ pub fn scan(
 }
 
 /// As [`scan_file`](crate::scan_file), and reports the first record that is not valid JSON.
-#[doc(hidden)]
 pub fn scan_checked(
     input: impl Read + Send,
     lines: bool,
@@ -97,7 +96,6 @@ fn survey(
 }
 
 /// Replaces a guess from the values by the kind that the model defines.
-#[doc(hidden)]
 pub fn by_path(finding: ColumnFinding) -> ColumnFinding {
     let Some((kind, word)) = crate::kinds::at_path(&finding.name, finding.kind) else {
         return finding;

@@ -160,13 +160,11 @@ impl Executor {
     }
 
     /// The kept fields in which a repeated identifier was pseudonymised since the last call.
-    #[doc(hidden)]
     pub fn take_repeats(&self) -> Vec<Place> {
         self.repeats.iter().flat_map(Repeats::take_fields).collect()
     }
 
     /// The medicine of the files that were released since the last call.
-    #[doc(hidden)]
     pub fn take_content(&self) -> ContentTally {
         std::mem::take(&mut self.content.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -183,7 +181,6 @@ impl Executor {
 
     /// Binds the actions again. If `is_recoded`, a patient's attributes are left
     /// [unpooled](Plan::prepare_unpooled), so a recoder must follow.
-    #[doc(hidden)]
     pub fn rebind(
         &mut self,
         plan: &Plan,
@@ -195,13 +192,11 @@ impl Executor {
     }
 
     /// Sets the receiver of the rows of all later files.
-    #[doc(hidden)]
     pub fn set_sink(&mut self, sink: Option<Sink>) {
         self.sink = sink;
     }
 
     /// Sets the labels of the visits in all later files. They need a sink, and may drop messages.
-    #[doc(hidden)]
     pub fn set_labeller(&mut self, labeller: Labeller) {
         (self.labeller, self.keeps_batches) = (Some(labeller), false);
     }

@@ -153,7 +153,6 @@ impl Flattener {
 }
 
 /// Shows the number and the [attributes](crate::recoded_attributes) of each patient in a file.
-#[doc(hidden)]
 pub fn read_patients(
     input: impl Read,
     job: &Job<'_>,

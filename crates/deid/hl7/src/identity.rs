@@ -17,13 +17,11 @@ use crate::recent::RecentSegments;
 use crate::records::Records;
 
 /// Adds the patients of a file. Malformed messages are left to the release, which reports them.
-#[doc(hidden)]
 pub fn link(input: impl Read, letters: Option<Letters>, job: &Job<'_>, linker: &mut Linker) {
     link_new(input, letters, job, &mut RecentSegments::default(), linker);
 }
 
 /// As [`link`], without the segments that earlier files have added.
-#[doc(hidden)]
 pub fn link_new(
     input: impl Read,
     letters: Option<Letters>,

@@ -88,19 +88,15 @@ pub use batch::check_batches;
 pub use clean::{Executor, Scratch};
 pub use fault::{Fault, FileError, MessageError, PlanFault, RuleFault};
 pub use file::{FORMAT, Outcome, Terms, deidentify, hash, hash_with};
-#[doc(hidden)]
 pub use flat::read_patients;
-#[doc(hidden)]
 pub use identity::{link, link_new};
 pub use letters::Letters;
 pub use message::is_message;
-#[doc(hidden)]
 pub use named::new_people;
 pub use named::people;
 pub use people::spec;
 pub use place::{Place, PlaceError};
 pub use reading::{DecodedSegment, Reading};
-#[doc(hidden)]
 pub use recent::RecentSegments;
 pub use recode::{Recoder, recoded_attributes};
 pub use records::split;

@@ -64,7 +64,6 @@ pub fn people(
 }
 
 /// As [`people`], without those whom earlier files have named in the same words.
-#[doc(hidden)]
 pub fn new_people(
     input: impl Read,
     job: &Job<'_>,

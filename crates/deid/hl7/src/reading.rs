@@ -27,7 +27,6 @@ pub struct Reading<'a> {
 }
 
 /// A segment whose values are decoded.
-#[doc(hidden)]
 #[derive(Clone)]
 pub struct DecodedSegment {
     /// Empty for a line that is not a segment.
@@ -87,7 +86,6 @@ impl<'a> Reading<'a> {
     }
 
     /// All segments, in order. Bytes that are invalid in the message's encoding become U+FFFD.
-    #[doc(hidden)]
     pub fn segments(&self) -> Vec<DecodedSegment> {
         let (message, separators) = (&self.message, &self.message.separators);
         let component = |range: Range<usize>| {
@@ -131,7 +129,6 @@ impl<'a> Reading<'a> {
     }
 
     /// The same patients, as a patient index knows them.
-    #[doc(hidden)]
     pub fn mentions(&self) -> Vec<Option<Mention>> {
         let named = self.lines.iter().filter(|line| self.message.name(line) == Some(*b"PID"));
         named.map(|line| mention(&self.message, &self.message.fields(line))).collect()

@@ -8,7 +8,6 @@ use foldhash::quality::RandomState;
 use crate::message::{Line, Message};
 
 /// The groups of segments that were seen lately, in any file.
-#[doc(hidden)]
 #[derive(Default)]
 pub struct RecentSegments {
     /// Of 128 bits under random seeds, since a collision would hide a patient.

@@ -121,7 +121,6 @@ impl Known {
 
     /// Whether it is plain that a text has none of these values in any spelling. Preparing their
     /// search would cost more than cleaning a short text.
-    #[doc(hidden)]
     pub fn cannot_occur(values: &[(Kind, String)], text: &str) -> bool {
         // A reference such as `&#24352;` may stand for any character.
         if memchr::memchr(b'&', text.as_bytes()).is_some() {

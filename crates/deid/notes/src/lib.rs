@@ -88,15 +88,11 @@ pub mod vocabulary;
 mod word_table;
 
 pub use cleaner::Cleaner;
-#[doc(hidden)]
 pub use cleaner::Note;
 pub use context::{heading_kind, is_everyday_label, named_in_label};
-#[doc(hidden)]
 pub use coordinates::has_coordinates;
-#[doc(hidden)]
 pub use demographics::{DEMOGRAPHICS, concerns_relative, without_age_thresholds};
 pub use finding::{Finding, Layer};
-#[doc(hidden)]
 pub use informal::short_dates::Days;
 pub use known::Known;
 pub use language::{EnglishModel, LanguageModel};
@@ -104,7 +100,6 @@ pub use lexicon::COMMON_WORDS;
 pub use medveil_identifiers::kind::Kind;
 pub use model::Model;
 pub use reason::Reason;
-#[doc(hidden)]
 pub use record::find_mentions;
 pub use site::{SiteRuleError, SiteRules};
 pub use stand_in::{Key, StandIns, Surrogates, Tags};

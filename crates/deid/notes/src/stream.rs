@@ -76,7 +76,6 @@ impl Cleaner<'_> {
     }
 
     /// As [`explain`](Self::explain), with the patient's record.
-    #[doc(hidden)]
     pub fn clean_note(
         &self,
         note: Note<'_>,

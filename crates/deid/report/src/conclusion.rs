@@ -15,7 +15,6 @@ use crate::{FileReport, Report, Verdict, Warning};
 
 /// The conclusion on a whole release.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Conclusion {
     /// What nobody has confirmed, if the release is a draft.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -51,7 +50,6 @@ pub struct Conclusion {
 
 /// The numbers of unconfirmed entries in the source dictionary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Draft {
     pub tables: usize,
     pub columns: usize,
@@ -78,7 +76,6 @@ impl Draft {
 /// What the steward should do with a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum NextStep {
     /// It does not satisfy its plan.
     Withhold,

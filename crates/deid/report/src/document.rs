@@ -15,15 +15,12 @@ use crate::{Conclusion, Grading, Manifest, Report, html};
 #[derive(Clone, Debug, Serialize)]
 pub struct Document {
     /// Whether the source dictionary has unconfirmed entries.
-    #[doc(hidden)]
     pub draft: bool,
     #[serde(flatten)]
     pub(super) report: Report,
     /// `None` if the run ended before it measured its release.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub conclusion: Option<Conclusion>,
-    #[doc(hidden)]
     pub manifest: Manifest,
     /// The level under GB/T 42460-2023.
     pub grading: Grading,
@@ -42,7 +39,6 @@ impl Document {
     }
 
     /// The same with the measurement that the run has returned.
-    #[doc(hidden)]
     pub fn measured(report: &Report, study: &Study, measurement: Option<&Measurement>) -> Self {
         let mut document = Document::for_recipient(report, study.recipient(), measurement);
         let handover = study.handover();

@@ -53,7 +53,6 @@ mod treated;
 mod variables;
 mod warning;
 
-#[doc(hidden)]
 pub use conclusion::{
     Conclusion, Draft, NextStep, changed_analyses, excess_risk, excess_risk_of_deliveries,
     knowledge, of_hundred, percent_found,
@@ -62,15 +61,11 @@ pub use contact_sheet::{contact_sheet, image_preview};
 pub use document::Document;
 pub use grading::Grading;
 pub use lost::{lost_needs, unmet_needs};
-#[doc(hidden)]
 pub use manifest::{Manifest, ManifestColumn, ManifestEntry, Statement};
 pub use recoding::LocalRecoding;
 pub use search::SearchReport;
-#[doc(hidden)]
 pub use sharing::Sharing;
-#[doc(hidden)]
 pub use treated::{Treatment, treated_in};
-#[doc(hidden)]
 pub use variables::{VARIABLES_TITLE, describe_outcomes, mean_error};
 pub use warning::{IDENTIFIERS_REMOVED, Warning};
 
@@ -340,7 +335,6 @@ impl Report {
     }
 
     /// The warnings with this code, each with its file.
-    #[doc(hidden)]
     pub fn warnings<'a>(&'a self, code: &'a str) -> impl Iterator<Item = (&'a str, &'a Warning)> {
         let all = self
             .files
@@ -428,7 +422,6 @@ impl Verdict {
 
 impl FileReport {
     /// Gives a table the figures of the whole release, in place of an estimate of its own.
-    #[doc(hidden)]
     pub fn adopt(&mut self, measurement: &Measurement) {
         let grade = measurement.stated_grade();
         let assessment = self.assessment.as_mut().filter(|table| table.identified.is_empty());
@@ -439,13 +432,11 @@ impl FileReport {
 
     /// Whether it is a file with released records. An entry without bytes stands for the patients
     /// of several files.
-    #[doc(hidden)]
     pub fn has_output(&self) -> bool {
         self.bytes_in > 0 && self.records_out > 0
     }
 
     /// Whether direct identifiers are released unchanged.
-    #[doc(hidden)]
     pub fn identifies(&self) -> bool {
         self.assessment
             .as_ref()

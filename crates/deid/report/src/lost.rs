@@ -36,7 +36,6 @@ impl Report {
 
     /// The share of information that is left in the column which loses most. Identifiers and
     /// columns that a rule removes do not count.
-    #[doc(hidden)]
     pub fn least_retained(&self) -> Option<f64> {
         let shares = self.files.iter().flat_map(|file| {
             let columns = file.measured_columns().iter().filter(|column| {
@@ -94,7 +93,6 @@ impl FileReport {
     }
 
     /// Marks the columns that were dropped because the recipient's grant does not cover them.
-    #[doc(hidden)]
     pub fn mark_not_granted(&mut self, columns: &BTreeSet<String>) {
         for item in &mut self.items {
             if columns.iter().any(|name| same_header(name, &item.place)) {
@@ -106,7 +104,6 @@ impl FileReport {
 
     /// Marks the columns that were left out on purpose, and those that leave with the precision
     /// that the study has asked for.
-    #[doc(hidden)]
     pub fn mark_wishes(&mut self, unwanted: &BTreeSet<String>, precisions: &[(String, String)]) {
         for item in self.items.iter_mut().filter(|item| item.is_granted()) {
             if unwanted.contains(&item.place) {
@@ -121,7 +118,6 @@ impl FileReport {
     }
 
     /// Notes that only the rows with these codes in `column` leave.
-    #[doc(hidden)]
     pub fn mark_listed_items(&mut self, column: &str, codes: Vec<String>) {
         if let Some(item) = self.items.iter_mut().find(|item| item.place == column) {
             let mut parameters = item.parameters.as_object().cloned().unwrap_or_default();
@@ -148,7 +144,6 @@ impl FileReport {
     }
 
     /// Whether the privacy models have emptied a column after its rule.
-    #[doc(hidden)]
     pub fn is_emptied(&self, name: &str) -> bool {
         self.recoding(name).is_some_and(|column| {
             matches!(column.hierarchy.as_str(), "dates-removed" | "left-out" | "unlinked")
@@ -156,7 +151,6 @@ impl FileReport {
     }
 
     /// The warnings, without the advice to read cleaned text if none of it is released.
-    #[doc(hidden)]
     pub fn relevant_warnings(&self) -> impl Iterator<Item = &Warning> {
         let mut cleaned = self.items.iter().filter(|item| item.action == "clean-text").peekable();
         let is_gone = cleaned.peek().is_some() && cleaned.all(|item| self.is_emptied(&item.place));
@@ -184,7 +178,6 @@ impl Item {
 }
 
 /// The needed columns that are lost in every written table, for whatever reason.
-#[doc(hidden)]
 pub fn lost_needs<'a>(privacy: &'a Privacy, files: &[FileReport]) -> Vec<&'a str> {
     let is_lost = |name: &&str| {
         let mut places = files.iter().flat_map(|file| {
@@ -199,7 +192,6 @@ pub fn lost_needs<'a>(privacy: &'a Privacy, files: &[FileReport]) -> Vec<&'a str
 }
 
 /// A refusal for each of the [`lost_needs`].
-#[doc(hidden)]
 pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
     let refusal = |name: &str| Words {
         en: format!(

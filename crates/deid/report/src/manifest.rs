@@ -13,7 +13,6 @@ use crate::{Conclusion, FileReport, Item, Report};
 
 /// The parts of `report.json` by which people decide on a release.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Statement {
     pub conclusion: Conclusion,
     /// It is empty for a report that has none.
@@ -23,7 +22,6 @@ pub struct Statement {
 
 /// The contents of a release.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Manifest {
     pub recipient: Option<String>,
     pub purpose: Option<String>,
@@ -34,7 +32,6 @@ pub struct Manifest {
 
 /// The tables with the same columns, or all files of another format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ManifestEntry {
     pub files: Vec<String>,
     pub is_table: bool,
@@ -48,7 +45,6 @@ pub struct ManifestEntry {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ManifestColumn {
     pub name: String,
     pub treatment: Treatment,

@@ -32,7 +32,6 @@ impl<'a> LocalRecoding<'a> {
     };
 
     /// The same for the rules of a release, which write either bands or means.
-    #[doc(hidden)]
     pub fn caveat(has_bands: bool) -> Text {
         if has_bands { CAVEAT_OF_BANDS } else { Self::CAVEAT }
     }

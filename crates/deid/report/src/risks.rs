@@ -58,7 +58,6 @@ impl Conclusion {
 
 impl Report {
     /// Says that the true dates are no secret, if the stated risks already assume that.
-    #[doc(hidden)]
     pub fn shift_caveat(&self) -> Option<Text> {
         let note = Warning::known_shift();
         self.warnings(note.code).any(|(_, own)| *own == note).then_some(Text::new(

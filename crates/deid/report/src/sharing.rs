@@ -7,7 +7,6 @@ use crate::{Conclusion, Document, Draft, NextStep, Report, Verdict};
 
 /// Whether a release may be shared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Sharing {
     /// It keeps direct identifiers.
     Identified,
@@ -112,7 +111,6 @@ impl Conclusion {
 
 impl Document {
     /// That of the conclusion, if the run came so far.
-    #[doc(hidden)]
     pub fn sharing(&self) -> Sharing {
         match &self.conclusion {
             Some(conclusion) => conclusion.sharing(),
@@ -123,7 +121,6 @@ impl Document {
     }
 
     /// The decision in one line.
-    #[doc(hidden)]
     pub fn headline(&self) -> Words {
         self.conclusion.as_ref().map_or_else(|| self.sharing().headline(0), Conclusion::headline)
     }

@@ -14,7 +14,6 @@ use crate::{Document, FileReport, Item, Report, image_profile};
 impl Report {
     /// The names of the columns or paths, each group with its title. It needs the steward's
     /// report, because the counts in a release are rounded.
-    #[doc(hidden)]
     pub fn treated_columns(&self) -> Vec<(Text, Vec<Words>)> {
         treated_in(self.files.iter(), &[])
     }
@@ -22,7 +21,6 @@ impl Report {
 
 impl Document {
     /// Like [`Report::treated_columns`], with what the labels have done outside tables.
-    #[doc(hidden)]
     pub fn treated_columns(&self) -> Vec<(Text, Vec<Words>)> {
         treated_in(self.report.files.iter(), self.variables())
     }
@@ -113,7 +111,6 @@ pub(crate) fn table_name(file: &FileReport) -> Option<&str> {
 /// What a release has done to a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Treatment {
     Removed,
     Pseudonymised,

@@ -61,60 +61,44 @@ impl Warning {
     /// The code of the warning that names the [lost columns](FileReport::lost_columns).
     pub const COLUMNS_LOST: &str = "columns-lost";
     /// The code of the warning for each fact that recoding mostly removes outside tables.
-    #[doc(hidden)]
     pub const FACT_LOST: &str = "fact-lost";
     /// The code of the warning that tables of a dataset are missing from its release.
     pub const TABLES_OMITTED: &str = "tables-omitted";
     /// The code of the warning that names the new or changed columns and tables of an export.
-    #[doc(hidden)]
     pub const UNCONFIRMED_WITHHELD: &str = "unconfirmed-withheld";
     /// The code of the warning that says how local recoding changed the columns.
     pub const RECODED: &str = "locally-recoded";
     /// The code of the warning that a released DICOM study lacks images.
     pub const INCOMPLETE_STUDY: &str = "incomplete-study";
     /// The code of the note that a join holds in the release.
-    #[doc(hidden)]
     pub const JOIN_CHECKED: &str = "join-checked";
     /// The code of the warning that the check has protected or joined a column.
-    #[doc(hidden)]
     pub const CHANGED_BY_CHECK: &str = "changed-by-check";
     /// The code of the warning that the steward has overruled the check.
-    #[doc(hidden)]
     pub const OVERRULED: &str = "overruled";
     /// The code of the warning that cells were released although they may identify.
-    #[doc(hidden)]
     pub const SUSPECT_CELLS: &str = "suspect-cells";
     /// The code of the note that names the columns which inference emptied or pseudonymised.
-    #[doc(hidden)]
     pub const GUESSED: &str = "guessed";
     /// The code of the warning that a pseudonymised key references no table.
-    #[doc(hidden)]
     pub const LOOSE_KEY: &str = "loose-key";
     /// The code of an open question about a column.
-    #[doc(hidden)]
     pub const QUESTION: &str = "question";
     /// The code of the warning that counts the open questions.
-    #[doc(hidden)]
     pub const QUESTIONS_OPEN: &str = "questions-open";
     /// The code of the warning that a release does not join an earlier one of its study.
-    #[doc(hidden)]
     pub const STUDY_DIFFERS: &str = "study-differs";
     /// The code of a warning about the record of the study itself.
-    #[doc(hidden)]
     pub const STUDY_RECORD: &str = "study-record";
     /// The code of the note on what a run took from that record.
-    #[doc(hidden)]
     pub const STUDY_FOLLOWED: &str = "study-followed";
     /// The code of the note on how a delivery relates to the earlier ones.
-    #[doc(hidden)]
     pub const DELIVERY: &str = "delivery";
 
     /// The code of the note on what a study's list and calendar did.
-    #[doc(hidden)]
     pub const NEEDS_FOLLOWED: &str = "needs-followed";
 
     /// The note that the stated risk does not rely on the date shifts.
-    #[doc(hidden)]
     pub fn known_shift() -> Warning {
         let words = words!(
             "a recipient can often compute a patient's date shift, from the extract's period, a \
@@ -126,7 +110,6 @@ impl Warning {
     }
 
     /// Whether a person must check or decide something. The others only say what the run did.
-    #[doc(hidden)]
     pub fn needs_action(&self) -> bool {
         const NOTES: &[&str] = &[
             Warning::JOIN_CHECKED,
@@ -146,7 +129,6 @@ impl Warning {
     }
 
     /// Whether it is about the file that carries it. Those on a whole release are with its first.
-    #[doc(hidden)]
     pub fn is_about_its_file(&self) -> bool {
         !matches!(
             self.code,
@@ -165,7 +147,6 @@ impl Warning {
     }
 
     /// The warning that the column `repeated` may identify the patients better than `subject`.
-    #[doc(hidden)]
     pub fn several_numbers(subject: &str, repeated: &str) -> Warning {
         Warning::new(
             "several-numbers",

@@ -59,13 +59,11 @@ impl Guide {
     }
 
     /// Whether patients outside the sample are read too, as relatives of those in it.
-    #[doc(hidden)]
     pub fn has_groups(&self) -> bool {
         self.has_groups
     }
 
     /// Whether the cells of a column are needed.
-    #[doc(hidden)]
     pub fn reads(&self, column: &Column) -> bool {
         self.account.is_some() || column.role != Role::Unused
     }

@@ -39,7 +39,6 @@ pub struct Column {
 }
 
 /// What the source dictionary adds to a [`Column`].
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct ColumnMarks {
     /// Whether its role is only a guess. The upper end of the risk counts it as known.

@@ -62,16 +62,11 @@ mod tests;
 mod usefulness;
 mod views;
 
-#[doc(hidden)]
 pub use block::{CodedColumn, RecordBlock, RecordKeys};
-#[doc(hidden)]
 pub use coverage::Coverage;
-#[doc(hidden)]
 pub use cumulative::{Attendance, ClassShares, CumulativeRisk};
 pub use guide::Guide;
-#[doc(hidden)]
 pub use history::{Arrival, Membership};
-#[doc(hidden)]
 pub use layout::ColumnMarks;
 pub use layout::{Column, Grain, Layout, Role, Topic};
 pub use linker::{Breakdown, Linker, Omission, Place, TableSample};

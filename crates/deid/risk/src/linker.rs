@@ -88,7 +88,6 @@ pub struct Linker {
 
 /// Where the risk under the plan's assumption comes from.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Breakdown {
     pub grade: Grade,
     /// Without the columns of free text, relative times and charges.
@@ -97,19 +96,15 @@ pub struct Breakdown {
     /// The last is an estimate, as if no column told anything.
     pub echoes: Vec<Omission>,
     /// Without the group keys that may be emptied; `None` if there are none.
-    #[doc(hidden)]
     pub groups: Option<Omission>,
     /// The same for the derived numbers.
-    #[doc(hidden)]
     pub scores: Option<Omission>,
     /// The share of patients whom derived columns find, however large the classes are.
-    #[doc(hidden)]
     pub derived_floor: f64,
 }
 
 /// Some columns, and the share of patients who would be found without them.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Omission {
     pub columns: Vec<Place>,
     pub guess: f64,
@@ -195,14 +190,12 @@ impl Linker {
     }
 
     /// Lets several searches run at once. Their results stay the same.
-    #[doc(hidden)]
     #[must_use]
     pub fn on_threads(self, threads: NonZeroUsize) -> Linker {
         Linker { threads, ..self }
     }
 
     /// Collects only what a [breakdown](Self::breakdown) reads. It cannot [measure](Self::measure).
-    #[doc(hidden)]
     #[must_use]
     pub fn for_breakdown(mut self) -> Linker {
         self.guide.is_for_breakdown = true;
@@ -230,7 +223,6 @@ impl Linker {
     }
 
     /// The same for records whose columns are already coded.
-    #[doc(hidden)]
     pub fn add_records(&self, layout: &Layout, block: &RecordBlock<'_>) {
         let guide = &self.guide;
         let [linked_limit, alone_limit] = *self.limits();
@@ -301,7 +293,6 @@ impl Linker {
     }
 
     /// Also counts what becomes of every value, and apart for these patients.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_account(mut self, plan: &Plan, newcomers: Vec<u64>, waiting: Vec<u64>) -> Linker {
         self.guide.account = Rules::of_plan(plan)
@@ -311,7 +302,6 @@ impl Linker {
     }
 
     /// The outcomes of each column in a table that has ended.
-    #[doc(hidden)]
     pub fn account(&self, file: &str) -> &[Entry] {
         self.accounts.get(file).map_or(&[], Vec::as_slice)
     }
@@ -328,13 +318,11 @@ impl Linker {
     }
 
     /// Says whether the absent members of classes have had derived columns or groups too.
-    #[doc(hidden)]
     pub fn set_earlier_disclosures(&mut self, had_any: bool) {
         self.had_disclosures = had_any;
     }
 
     /// What the searches see, for the comparison with a study's other deliveries.
-    #[doc(hidden)]
     pub fn coverage(&self) -> Coverage {
         Coverage::new(&self.population(&self.table(), &|_| true))
     }
@@ -370,7 +358,6 @@ impl Linker {
 
     /// The same, but adds [echoes](Breakdown::echoes) only while `needs_echo` asks for another.
     /// Each costs a whole search.
-    #[doc(hidden)]
     pub fn breakdown_while(
         &self,
         limit: f64,
@@ -437,7 +424,6 @@ impl Linker {
     }
 
     /// Whether derived columns are overruled, and the plan's limit is met without them.
-    #[doc(hidden)]
     pub fn meets_limit_as_overruled(&self) -> bool {
         let limit =
             self.measurement.limit.filter(|_| self.columns.iter().any(|own| own.is_overruled));

@@ -14,7 +14,6 @@ use crate::source::discover_plain;
 use crate::{pipeline, residual};
 
 /// What a run on all records of a dataset would decide.
-#[non_exhaustive]
 pub struct CheckedDataset {
     /// The inferred schema, with the changes of the check.
     pub schema: Schema,

@@ -64,7 +64,6 @@ pub fn select<'a>(
 }
 
 /// Like [`select`], with the number of all records of each table that is read.
-#[doc(hidden)]
 pub fn select_counted<'a>(
     inputs: &[PathBuf],
     wanted: &dyn Fn(&str, &[ColumnFinding]) -> ColumnSelection<'a>,
@@ -76,7 +75,6 @@ pub fn select_counted<'a>(
 
 impl Source {
     /// The wanted columns of this table, with the number of all its records if any is read.
-    #[doc(hidden)]
     pub fn select<'a>(
         &self,
         wanted: &dyn Fn(&str, &[ColumnFinding]) -> ColumnSelection<'a>,

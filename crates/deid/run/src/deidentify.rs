@@ -29,7 +29,6 @@ pub fn deidentify(
 
 /// The questions that a run of this request would leave open, the most urgent first. It reads the
 /// tables once, and writes nothing.
-#[doc(hidden)]
 pub fn questions(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Question>, DatasetError> {
     let record = StudyRecord::open(request)?;
     let sources = &mut crate::prepare::for_run(request, job)?;
@@ -68,7 +67,6 @@ pub fn deidentify_with_outcome(
 
 /// As [`deidentify_with_outcome`], but `approve` gets all results. They lack only the warnings
 /// that come from recording the delivery.
-#[doc(hidden)]
 pub fn deidentify_and_approve(
     request: &Request<'_>,
     out: &Path,

@@ -158,7 +158,6 @@ pub(super) fn could_identify(name: &str, is_document: bool) -> bool {
 }
 
 /// Whether a name consists only of generic words, so that it is safe even on one patient's file.
-#[doc(hidden)]
 pub fn is_generic_name(name: &str) -> bool {
     tokens(name).into_iter().all(is_generic)
 }

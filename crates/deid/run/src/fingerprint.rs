@@ -106,7 +106,6 @@ impl Fingerprint {
     }
 
     /// The same without later classifiers, to reproduce the registration of an earlier version.
-    #[doc(hidden)]
     pub fn schema_with_models_up_to(
         &self,
         newest: Classifier,

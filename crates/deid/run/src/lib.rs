@@ -80,7 +80,6 @@ mod scan;
 mod schema;
 mod secret_files;
 mod setup;
-#[doc(hidden)]
 pub mod sheet;
 mod shifts;
 mod skipped;
@@ -95,7 +94,6 @@ mod study_record;
 mod succession;
 mod table_cache;
 mod tables;
-#[doc(hidden)]
 pub mod temporary;
 mod terms;
 mod variable_reader;
@@ -105,57 +103,39 @@ mod withhold;
 
 pub use anonymize::{Anonymization, Table, count, count_at, count_by};
 pub use assess::{Assessed, assess, measure};
-#[doc(hidden)]
 pub use check::{Answer, Question};
-#[doc(hidden)]
 pub use check_dataset::{CheckedDataset, check_dataset, index_dataset};
 pub use columns::{TableColumns, columns, select, select_counted};
 pub use deidentify::{deidentify, deidentify_and_deliver};
-#[doc(hidden)]
 pub use deidentify::{deidentify_and_approve, deidentify_with_outcome, questions};
 pub use dictionary::describe_table;
-#[doc(hidden)]
 pub use discovery::{Discovery, collect_skipped, open_content, open_text};
 pub use distinct::{distinct_values, distinct_values_in};
 pub use error::DatasetError;
 pub use file_names::is_generic_name;
 pub use fingerprint::{FilePrint, Fingerprint, fingerprint};
 pub use formats::Format;
-#[doc(hidden)]
 pub use identity::files::resolved;
-#[doc(hidden)]
 pub use intake::converted::Converted;
-#[doc(hidden)]
 pub use intake::declared::declare_hints;
 pub use intake::declared::{FormatRule, UnknownFormat, declare_formats, declare_reading};
-#[doc(hidden)]
 pub use intake::full_text::{Unsearched, read_full_text};
-#[doc(hidden)]
 pub use intake::known::open_known_list;
 pub use intake::parts::names::table_of_part;
-#[doc(hidden)]
 pub use linked::compare_patients;
-#[doc(hidden)]
 pub use needs::files::format_name as name_in_needs;
-#[doc(hidden)]
 pub use note_files::NOTE_FILES;
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
-#[doc(hidden)]
 pub use registered::note_registration;
-#[doc(hidden)]
 pub use released_variables::read_rows as read_variables;
-#[doc(hidden)]
 pub use request::RunOutcome;
 pub use request::{Figures, Released, Request, Settled};
 pub use review::describe_join;
-#[doc(hidden)]
 pub use scan::scan_without_copies;
 pub use scan::{ExtractScan, Scanned, scan, scan_extract};
 pub use setup::{Run, RunOptions, SetupError};
-#[doc(hidden)]
 pub use skipped::{Part, Skipped};
-#[doc(hidden)]
 pub use source::released as released_source;
 pub use source::{
     Hidden, Source, SourceError, Sources, discover, discover_plain, is_data, is_named_as_image,
@@ -163,10 +143,8 @@ pub use source::{
 pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
 pub use stage::{Stage, StageError};
 pub use studies::layout::group_images_by_patient;
-#[doc(hidden)]
 pub use study_record::{Delivery, StudyHistory, deliver_trial, read_withdrawals, trial_delivery};
 pub use terms::file_keys;
-#[doc(hidden)]
 pub use verify::verify_and_measure;
 pub use verify::{Check, Rerun, Verification, verify};
 pub use withhold::ScannedInputs;

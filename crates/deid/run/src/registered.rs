@@ -29,7 +29,6 @@ const AS_REGISTERED: &str = ", by value, root as registered";
 ///
 /// # Errors
 /// The key's folder cannot be written.
-#[doc(hidden)]
 pub fn note_registration(key: &Path, label: &str, schema: &str) -> io::Result<()> {
     if !schema.contains(r#""format":"parquet"#) || is_noted(key, label) {
         return Ok(());

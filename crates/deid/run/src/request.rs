@@ -107,7 +107,6 @@ pub struct Released {
 }
 
 /// A release, with the results that only Medveil's own programs read.
-#[non_exhaustive]
 pub struct RunOutcome {
     pub released: Released,
     /// The risk and the usefulness of the joined release.

@@ -11,7 +11,6 @@ use crate::source::{Source, open};
 
 impl Source {
     /// Calls `each` with the column names, then with every row in order, until it breaks.
-    #[doc(hidden)]
     pub fn read_rows(
         &self,
         job: &Job<'_>,

@@ -59,7 +59,6 @@ fn use_fhir_model(file: &mut Scanned) {
 
 /// The findings in all files, with the schema of the tables.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ExtractScan {
     /// The files. The columns of tables have the kinds of the schema.
     pub files: Vec<Scanned>,
@@ -94,7 +93,6 @@ pub fn scan_extract(
 }
 
 /// Like [`scan_extract`], but images from an archive get no readable copies on the disk.
-#[doc(hidden)]
 pub fn scan_without_copies(
     inputs: &[PathBuf],
     declared: &Schema,

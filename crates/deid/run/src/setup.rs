@@ -28,7 +28,6 @@ use crate::registered;
 
 /// The options of a run, as in `medveil deid`. All of them are optional.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct RunOptions {
     /// The key file, beside which the study's record is kept. Without one, a random key is used
     /// once and discarded.
@@ -46,7 +45,6 @@ pub struct RunOptions {
     /// Columns that local recoding must keep useful, or `NAME=PRECISION`.
     pub need: Vec<String>,
     /// The study's list of variables.
-    #[doc(hidden)]
     pub needs: Option<Needs>,
     /// Declarations that override schema inference.
     pub schema: Option<Schema>,
@@ -63,10 +61,8 @@ pub struct RunOptions {
     /// What the release is for. It is kept in the same way.
     pub purpose: Option<String>,
     /// What the study's exports hold. It is kept in the same way.
-    #[doc(hidden)]
     pub exports: Option<Exports>,
     /// The numbers or pseudonyms of patients who have withdrawn. They need a `key`.
-    #[doc(hidden)]
     pub withdrawn: Vec<String>,
     /// Analyses to compare before and after de-identification.
     pub workload: Vec<Task>,
@@ -80,7 +76,6 @@ pub struct RunOptions {
     pub earlier: Vec<PathBuf>,
     /// Makes the run a trial. It follows the study's record, but leaves its own choices in this
     /// file, for [`deliver_trial`](crate::deliver_trial).
-    #[doc(hidden)]
     pub trial: Option<PathBuf>,
 }
 
@@ -103,7 +98,6 @@ impl RunOptions {
 
     /// The earlier version of a built-in plan that its name means in this study. `None` if the
     /// study has used none, or if these options need a later one.
-    #[doc(hidden)]
     pub fn earlier_version(&self, newest: &Plan) -> Option<Plan> {
         let name = &newest.head.name;
         let study = self.study.as_deref().unwrap_or(name);
@@ -218,7 +212,6 @@ impl Run {
 
 /// The reasons why a run cannot be set up.
 #[derive(Debug, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum SetupError {
     /// Columns are needed, but the plan does not recode locally.
     #[error("--need: {0}")]
@@ -249,7 +242,6 @@ pub enum SetupError {
     #[coded("run.random", "系统随机数生成器不可用（{}）", _0.to_string())]
     Random(getrandom::Error),
     /// The plan cannot serve the study's list of variables.
-    #[doc(hidden)]
     #[error("{0}")]
     #[coded(_0.clone())]
     Needs(medveil_errors::Message),

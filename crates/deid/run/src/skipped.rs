@@ -21,7 +21,6 @@ pub struct Skipped {
 
 /// Which part of a file was skipped. Rows are counted from the top of the file, from 1.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Part {
     /// All of it.
     File,

@@ -17,7 +17,6 @@ use crate::source::Source;
 impl Source {
     /// The rows with text that the table's reader takes for neither a header nor a record. They are
     /// found by comparing the file with its records, so no rule of that reader is repeated here.
-    #[doc(hidden)]
     pub fn skipped_rows(&self, job: &Job<'_>) -> Result<Vec<Skipped>, DatasetError> {
         if self.format != Format::Csv {
             return Ok(Vec::new());

@@ -225,7 +225,6 @@ impl Source {
     }
 
     /// Opens the content at its start, without such a copy.
-    #[doc(hidden)]
     pub fn content(&self) -> std::io::Result<Content> {
         match (&self.text, &self.parquet) {
             (Some(text), _) => Ok(text.open()),

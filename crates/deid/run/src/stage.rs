@@ -133,7 +133,6 @@ impl Stage {
 
     /// Like [`Stage::new`]. It also replaces output of version 0.2, which has no list of its files,
     /// if `is_output` recognises each of them by its relative path and its first bytes.
-    #[doc(hidden)]
     pub fn recognising(
         destination: &Path,
         inputs: &[PathBuf],

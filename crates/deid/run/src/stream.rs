@@ -11,7 +11,6 @@ impl Source {
     ///
     /// # Errors
     /// The source is no table, or cannot be read.
-    #[doc(hidden)]
     pub fn headers(&self, job: &Job<'_>) -> Result<Vec<String>, DatasetError> {
         let findings = self.table()?.kinds(open(self)?, &|_| true, &self.job(job));
         let findings = findings.map_err(|error| self.table_error(error))?;
@@ -22,7 +21,6 @@ impl Source {
     ///
     /// # Errors
     /// The source is no table, or cannot be read.
-    #[doc(hidden)]
     pub fn each_block(
         &self,
         job: &Job<'_>,

@@ -107,7 +107,6 @@ pub fn verify(
 }
 
 /// Like [`verify`]. If the raw data give the same release, it is also measured as a new one is.
-#[doc(hidden)]
 pub fn verify_and_measure(
     path: &Path,
     rerun: Option<&Rerun<'_>>,

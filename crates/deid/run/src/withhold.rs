@@ -83,7 +83,6 @@ pub(super) fn release_readable(
 
 /// The files that a scan has read, and those that it has left out.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ScannedInputs {
     /// The files that were read.
     pub sources: Vec<Source>,

@@ -205,7 +205,6 @@ impl CodeMeaning {
 
 impl Table {
     /// Removes what only referrals and mappings read. Its codes are values from the source.
-    #[doc(hidden)]
     pub fn clear_entries(&mut self) {
         self.entries = None;
         self.codes.clear();
@@ -222,13 +221,11 @@ impl VariableClass {
 
 impl Column {
     /// Whether it is confirmed with its classes, so that nothing about it is inferred any more.
-    #[doc(hidden)]
     pub fn is_described(&self) -> bool {
         self.is_confirmed() && self.data_class.is_some()
     }
 
     /// Whether the entry itself has this clinical role.
-    #[doc(hidden)]
     pub fn states(&self, role: ClinicalRole) -> bool {
         self.clinical_role.as_ref().is_some_and(|roles| roles.contains(&role))
     }

@@ -15,7 +15,6 @@ use crate::model::ValueType;
 
 /// The primary and foreign keys of a table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Constraints {
     /// The name by which other tables reference it.
     pub table: String,

@@ -44,7 +44,6 @@ pub(crate) fn is_month(text: &str) -> bool {
 
 /// The year of a week, month or quarter: `2023Q2`, `2023-W19`, `Q2 2023`, `Apr 1968`, `041968`.
 /// A day without separators that ends in its year, `04111988`, counts too: its month is unknown.
-#[doc(hidden)]
 pub fn year_of_period(text: &str) -> Option<i32> {
     let text = text.trim();
     let year = |digits: &str| {
@@ -149,7 +148,6 @@ pub fn is_placeholder(day: Date) -> bool {
 }
 
 /// The days that the source dictionary lists as a column's own placeholders.
-#[doc(hidden)]
 pub fn placeholders(column: &Column) -> Vec<Date> {
     column.placeholders.iter().filter_map(|text| day(text)).collect()
 }
@@ -174,7 +172,6 @@ pub fn day_of(value_type: ValueType, text: &str) -> Option<Date> {
 }
 
 /// A day as a year with a fraction. Four decimals tell the day.
-#[doc(hidden)]
 pub fn decimal_year(day: Date) -> String {
     format!("{:.4}", 1970.0 + f64::from(day.day_number()) / DAYS_PER_YEAR)
 }

@@ -8,9 +8,7 @@ use medveil_words::Text;
 use crate::model::{Column, Schema};
 
 /// Why a column has its model. It holds no patient data.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Assessment {
     /// The table's file.
     pub file: String,
@@ -31,9 +29,7 @@ pub struct Assessment {
 }
 
 /// A choice on thin evidence.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Doubt {
     /// The column to ask about.
     pub assessment: Assessment,
@@ -43,9 +39,7 @@ pub struct Doubt {
 }
 
 /// What a doubt is about.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Topic {
     /// What the column holds.
     #[default]
@@ -59,9 +53,7 @@ pub enum Topic {
 macro_rules! clues {
     ($($name:ident, $points:literal, $en:literal, $zh:literal;)*) => {
         /// One piece of evidence.
-        #[doc(hidden)]
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        #[non_exhaustive]
         pub enum Clue {
             $(#[doc = $en] $name,)*
         }
@@ -144,7 +136,6 @@ impl Assessment {
     }
 }
 
-#[doc(hidden)]
 impl Schema {
     /// The assessment of each column. Only a schema that was just inferred by evidence has any.
     pub fn assessments(&self) -> &[Assessment] {

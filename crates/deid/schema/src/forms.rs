@@ -8,10 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::{dates, text};
 
 /// What a value looks like. It tells nothing about a patient.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Form {
     /// The column has no values.
     Empty,
@@ -46,7 +44,6 @@ impl Form {
 }
 
 /// The number of a column's sampled cells of each form.
-#[doc(hidden)]
 pub struct FormCounts(BTreeMap<Form, usize>);
 
 impl FormCounts {

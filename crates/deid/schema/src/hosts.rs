@@ -8,7 +8,6 @@ use crate::model::{Column, Table};
 use crate::profile::Cells;
 use crate::variables::{Notation, Place, Shape};
 
-#[doc(hidden)]
 impl Table {
     /// The entries that are no columns of the file.
     pub fn placed(&self) -> impl Iterator<Item = (&Column, &Place)> {
@@ -62,7 +61,6 @@ impl Table {
     }
 }
 
-#[doc(hidden)]
 impl Column {
     /// Whether a variable must not pass for the content of the column that holds it.
     pub fn is_set_apart(&self) -> bool {

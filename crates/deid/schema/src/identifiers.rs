@@ -47,16 +47,13 @@ pub struct Identifiers {
     new_values: Vec<(u64, Kind)>,
     journal: Option<Journal>,
     /// `None` unless the run cleans texts with them.
-    #[doc(hidden)]
     pub records: Option<PatientRecords>,
     /// The links between patients. Like the identifiers, they are those of a whole dataset.
-    #[doc(hidden)]
     pub links: crate::meaning::GroupLinks,
 }
 
 /// An identifier in a text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Hit {
     /// Its bytes.
     pub span: Range<usize>,
@@ -82,26 +79,22 @@ impl<'a> SecretColumn<'a> {
 
 impl Identifiers {
     /// Records the hits from now on.
-    #[doc(hidden)]
     #[must_use]
     pub fn recording(self) -> Identifiers {
         Identifiers { journal: Some(Journal::default()), ..self }
     }
 
     /// No identifiers, but the hits that another run has recorded.
-    #[doc(hidden)]
     pub fn replaying(lookups: Lookups) -> Identifiers {
         Identifiers { journal: Some(Journal::replaying(lookups)), ..Identifiers::default() }
     }
 
-    #[doc(hidden)]
     pub fn journal(&self) -> Option<&Journal> {
         self.journal.as_ref()
     }
 
     /// Prepares for the identifiers of so many bytes of input, with a filter of about `budget`
     /// bytes at most. A full filter ends no search early. This has no effect after the first value.
-    #[doc(hidden)]
     pub fn reserve(&mut self, input: u64, budget: usize) {
         let wanted = usize::try_from(input / INPUT_PER_WORD).unwrap_or(usize::MAX);
         let words = wanted.min(budget / size_of::<u64>()).next_power_of_two();
@@ -161,7 +154,6 @@ impl Identifiers {
     }
 
     /// Prepares for many searches, once all values are added.
-    #[doc(hidden)]
     pub fn pack(&mut self) {
         self.end_adding();
         self.values.pack();
@@ -169,7 +161,6 @@ impl Identifiers {
 
     /// From now on, values that exceed `budget` bytes wait in an encrypted temporary file. The
     /// caller must [`spill`](Self::spill) before any search.
-    #[doc(hidden)]
     pub fn limit_while_adding(&mut self, budget: usize) {
         self.values.limit(budget);
     }
@@ -179,7 +170,6 @@ impl Identifiers {
     ///
     /// # Errors
     /// The file cannot be written.
-    #[doc(hidden)]
     pub fn spill(&mut self, budget: usize) -> io::Result<()> {
         self.end_adding();
         self.values.spill(budget)
@@ -194,7 +184,6 @@ impl Identifiers {
     }
 
     /// Why a temporary file has failed, if one has. Values may then have been missed.
-    #[doc(hidden)]
     pub fn failure(&self) -> Option<io::ErrorKind> {
         self.values.failure().or_else(|| self.records.as_ref()?.failure())
     }

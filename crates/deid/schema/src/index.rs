@@ -70,7 +70,6 @@ impl Index {
     }
 
     /// Adds patients who are known to [outlive](Index::outlives) their stated ages.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_outliving(mut self, patients: impl IntoIterator<Item: AsRef<str>>) -> Index {
         let entry = |patient: &str| (hash(patient), Lifespan::OLDEST);
@@ -79,7 +78,6 @@ impl Index {
     }
 
     /// Adds the [last years](Index::last_year) of patients.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_last_years<P: AsRef<str>>(
         mut self,
@@ -89,20 +87,17 @@ impl Index {
         self
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn with_period(self, period: Option<Period>) -> Index {
         Index { period, ..self }
     }
 
     /// Sets the identifiers of the dataset from which a run's records were selected.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_identifiers(self, of_dataset: Option<Arc<Identifiers>>) -> Index {
         Index { of_dataset, ..self }
     }
 
-    #[doc(hidden)]
     pub fn into_identifiers(self) -> Identifiers {
         self.identifiers
     }
@@ -138,40 +133,34 @@ impl Index {
     }
 
     /// All common dates, each with the name of its column.
-    #[doc(hidden)]
     pub fn all_common_dates(&self) -> impl Iterator<Item = (&str, Date)> {
         let columns = self.common_dates.iter();
         columns.flat_map(|(name, days)| days.iter().map(move |day| (name.as_str(), *day)))
     }
 
     /// The names of the columns to which [`Indexer::finish_with`] has added common dates.
-    #[doc(hidden)]
     pub fn recalled_columns(&self) -> &BTreeSet<String> {
         &self.recalled
     }
 
     /// Whether all stated ages of a patient are below `top`, but one of them and a later date show
     /// that the patient has reached it.
-    #[doc(hidden)]
     pub fn outlives(&self, patient: &str, top: f64) -> bool {
         self.implied_ages.get(&hash(patient)).is_some_and(|span| span.outlives_ages(top))
     }
 
     /// Whether a patient's birth is less than `top` years before `year`, but not before one of the
     /// patient's events. That happens in data whose dates were moved into the future.
-    #[doc(hidden)]
     pub fn outlives_birth(&self, patient: &str, top: f64, year: i32) -> bool {
         self.implied_ages.get(&hash(patient)).is_some_and(|span| span.outlives_birth(top, year))
     }
 
     /// The year of a patient's last date, if the patient would be among the oldest today.
-    #[doc(hidden)]
     pub fn last_year(&self, patient: &str) -> Option<i16> {
         self.last_years.get(&hash(patient)).copied()
     }
 
     /// The period at whose ends shifted dates are truncated, if they are.
-    #[doc(hidden)]
     pub fn period(&self) -> Option<Period> {
         self.period
     }
@@ -182,19 +171,16 @@ impl Index {
     }
 
     /// Takes the result of [`Indexer::with_survey`].
-    #[doc(hidden)]
     pub fn take_survey(&mut self) -> Option<Survey> {
         self.survey.take()
     }
 
     /// Makes grouped patients share their date shifts. Only the first call counts.
-    #[doc(hidden)]
     pub fn share_shifts(&self, owners: ShiftOwners) {
         self.shift_owners.get_or_init(|| owners);
     }
 
     /// `None` unless some patients share their date shifts.
-    #[doc(hidden)]
     pub fn shift_owners(&self) -> Option<&ShiftOwners> {
         self.shift_owners.get().filter(|owners| !owners.is_empty())
     }
@@ -227,21 +213,18 @@ impl Indexer {
     }
 
     /// Sets whether it looks for [common dates](Index::common_dates) and the period.
-    #[doc(hidden)]
     #[must_use]
     pub fn counting_days(self, counts_days: bool) -> Indexer {
         Indexer { counts_days, ..self }
     }
 
     /// Given the longest shift in days, it finds the [period](Index::period).
-    #[doc(hidden)]
     #[must_use]
     pub fn with_truncation(self, truncation: Option<i32>) -> Indexer {
         Indexer { truncation, ..self }
     }
 
     /// Given a year, it finds the [last years](Index::last_year) of those born by then.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_last_years(self, born_by: Option<i32>) -> Indexer {
         let lifespans = self.lifespans.or_else(|| born_by.map(|_| Lifespans::new()));
@@ -250,7 +233,6 @@ impl Indexer {
 
     /// Given the longest shift in days, the rounds of a survey count as
     /// [common](Index::common_dates) too.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_rounds(self, schema: &Schema, longest_shift: Option<i32>) -> Indexer {
         let columns = schema.tables().iter().flat_map(|table| &table.columns);
@@ -260,14 +242,12 @@ impl Indexer {
     }
 
     /// Sets whether it also finds the ages that dates imply, for [`Index::outlives`].
-    #[doc(hidden)]
     #[must_use]
     pub fn with_implied_ages(self, is_wanted: bool) -> Indexer {
         Indexer { lifespans: is_wanted.then(Lifespans::new), ..self }
     }
 
     /// Sets whether it collects each patient's record, for cleaning texts.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_records(mut self, is_wanted: bool) -> Indexer {
         self.index.identifiers.records = is_wanted.then(Default::default);
@@ -275,7 +255,6 @@ impl Indexer {
     }
 
     /// Sets whether it finds what rows are, derived columns, and groups of patients.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_survey(mut self, schema: &Schema, is_wanted: bool) -> Indexer {
         self.index.survey = is_wanted.then(|| Survey::new(schema));
@@ -296,7 +275,6 @@ impl Indexer {
 
     /// Moves the identifiers to a second indexer, which can [add](Indexer::add_identifiers) to
     /// them on another thread. `None` if it would need the patients that this one finds by keys.
-    #[doc(hidden)]
     pub fn split_off_identifiers(&mut self, schema: &Schema) -> Option<Indexer> {
         self.index.owners.is_empty().then(|| {
             let mut second = Indexer::new(schema);
@@ -306,7 +284,6 @@ impl Indexer {
     }
 
     /// Searches for derived columns now, instead of when the survey is used. No row may follow.
-    #[doc(hidden)]
     pub fn find_derived_columns(&self, schema: &Schema) {
         if let Some(survey) = &self.index.survey {
             survey.find_derived_columns(schema);
@@ -314,7 +291,6 @@ impl Indexer {
     }
 
     /// The part of [`add`](Indexer::add) for dates, keys and the survey.
-    #[doc(hidden)]
     pub fn add_facts(&mut self, table: &Table, block: &dyn Cells) {
         let Some(patients) = self.patients(table, block) else { return };
         self.add_dates(table, block, &patients);
@@ -329,7 +305,6 @@ impl Indexer {
     }
 
     /// The part of [`add`](Indexer::add) for the identifiers and records of patients.
-    #[doc(hidden)]
     pub fn add_identifiers(&mut self, table: &Table, kept: &[bool], block: &dyn Cells) {
         let Some(patients) = self.patients(table, block) else { return };
         if let Some(records) = &mut self.index.identifiers.records {
@@ -352,7 +327,6 @@ impl Indexer {
 
     /// Completes the index. `was_common` tells for a column's name and a day whether an earlier
     /// release has found it common. It then stays so, however few patients have it now.
-    #[doc(hidden)]
     pub fn finish_with(mut self, was_common: impl Fn(&str, Date) -> bool) -> Index {
         // The partitions of a cluster count them in any case.
         self.days.retain(|_, _| self.counts_days);

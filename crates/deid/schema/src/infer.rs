@@ -20,7 +20,6 @@ use crate::variables::{Notation, Place};
 use crate::{classifier, frozen, renamed};
 
 /// What decides the kinds and keys of columns. A plan's rules select it.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Classifier {
     /// That of rules 3. It is frozen, so that their releases can be repeated.
@@ -58,12 +57,10 @@ pub struct Inference {
 }
 
 impl Inference {
-    #[doc(hidden)]
     pub fn new(classifier: Classifier) -> Inference {
         Inference { classifier, ..Inference::default() }
     }
 
-    #[doc(hidden)]
     pub fn classifier(&self) -> Classifier {
         self.classifier
     }
@@ -174,19 +171,16 @@ impl Inference {
     }
 
     /// The profiles of some tables so far, by file.
-    #[doc(hidden)]
     pub fn take_first_profiles(&mut self) -> BTreeMap<String, FirstProfile> {
         std::mem::take(&mut self.first_profiles)
     }
 
     /// What the tables so far suggest about variables that are no columns, by file.
-    #[doc(hidden)]
     pub fn take_clues(&mut self) -> BTreeMap<String, Clues> {
         std::mem::take(&mut self.clues)
     }
 
     /// Like [`add`](Inference::add), in place of the earlier profile of the same file.
-    #[doc(hidden)]
     pub fn replace(&mut self, profile: Profile) {
         let earlier = self.tables.iter().position(|draft| draft.table.file == profile.file);
         self.add(profile);
@@ -196,7 +190,6 @@ impl Inference {
     }
 
     /// Leaves out the table in a file.
-    #[doc(hidden)]
     pub fn forget(&mut self, file: &str) {
         self.tables.retain(|draft| draft.table.file != file);
         self.constraints.remove(file);

@@ -8,7 +8,6 @@ use crate::model::{Column, Schema, Table};
 
 /// The result of checking one foreign key in the input.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Join {
     /// The file with the foreign key.
     pub file: String,

@@ -54,13 +54,11 @@ mod block_keys;
 mod block_patients;
 mod bloom_filter;
 mod classifier;
-#[doc(hidden)]
 pub mod clinical;
 mod common_dates;
 mod constraints;
 pub mod dates;
 mod draft;
-#[doc(hidden)]
 pub mod drafting;
 mod evidence;
 mod forms;
@@ -77,13 +75,10 @@ mod joins;
 mod journal;
 mod keys;
 mod lifespans;
-#[doc(hidden)]
 pub mod locator;
-#[doc(hidden)]
 pub mod meaning;
 mod model;
 mod note_days;
-#[doc(hidden)]
 pub mod parts;
 mod period;
 mod profile;
@@ -99,49 +94,31 @@ mod spelling;
 mod standards;
 mod stay;
 mod text;
-#[doc(hidden)]
 pub mod variables;
 
-#[doc(hidden)]
 pub use common_dates::has_common_days;
 pub use constraints::Constraints;
-#[doc(hidden)]
 pub use evidence::{Assessment, Clue, Doubt, Topic};
-#[doc(hidden)]
 pub use forms::{Form, FormCounts};
-#[doc(hidden)]
 pub use gendered::has_gendered_word;
 pub use header::has_word;
 pub use identifiers::{Hit, Identifiers};
 pub use index::{Index, Indexer};
-#[doc(hidden)]
 pub use infer::Classifier;
 pub use infer::Inference;
 pub use joins::Join;
-#[doc(hidden)]
 pub use journal::{Journal, Lookups};
 pub use model::{Column, DatePrecision, Schema, SchemaError, Table, ValueType, table_name};
-#[doc(hidden)]
 pub use period::Period;
-#[doc(hidden)]
 pub use profile::FirstProfile;
 pub use profile::{Cells, Profile};
-#[doc(hidden)]
 pub use record_pages::{Page, PageStore};
-#[doc(hidden)]
 pub use records::{PatientRecord, PatientRecords};
-#[doc(hidden)]
 pub use redcap::is_dictionary_header;
-#[doc(hidden)]
 pub use renamed::{PSEUDONYM_LETTERS, without_pseudonym};
-#[doc(hidden)]
 pub use roles::ColumnRoles;
 pub use roles::{KnownAs, Role};
-#[doc(hidden)]
 pub use sampled::SampledColumn;
-#[doc(hidden)]
 pub use spelling::{header_family, header_key, match_headers};
-#[doc(hidden)]
 pub use stay::StayEnds;
-#[doc(hidden)]
 pub use text::is_snomed;

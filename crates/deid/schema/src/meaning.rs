@@ -50,7 +50,6 @@ pub enum Stability {
 /// The traits that a variable gives back: the age, or the date of birth.
 pub type Derivation = BTreeSet<Kind>;
 
-#[doc(hidden)]
 impl Column {
     /// Whether it is a demographic whose changes must reach the recipient.
     pub fn is_changing_state(&self) -> bool {
@@ -69,7 +68,6 @@ impl Column {
     }
 }
 
-#[doc(hidden)]
 impl Schema {
     pub fn has_groups(&self) -> bool {
         self.tables.iter().flat_map(|table| &table.columns).any(Column::groups_patients)

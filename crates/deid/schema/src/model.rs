@@ -35,7 +35,6 @@ impl PartialEq for Schema {
 /// The model of one table.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct Table {
     /// The path in the release.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -59,24 +58,19 @@ pub struct Table {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub date_order: Option<Order>,
     /// What one row describes.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub row: Option<RowUnit>,
     /// The classes of data that any of its rows reveals.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_class: Option<VariableClasses>,
     /// What its rows are on a doctor's page.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entries: Option<EntryType>,
     /// The meanings of codes, by column. They stand with the table, so that the loss of a column
     /// of statuses is noticed.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub codes: BTreeMap<String, ClinicalCodes>,
     /// The `table.column` in which a column finds its row's report, order or code.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub belongs_to: BTreeMap<String, String>,
     /// Who has confirmed its patient and its joins.
@@ -90,16 +84,13 @@ pub struct Table {
 /// The entry of one variable: where it is and how it is written, and what it means.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct Column {
     /// The header, or any other name for a variable that is no column.
     pub name: String,
     /// Where it is, if it is no column of the file.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
     /// How its values are written, beyond their type.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub notation: Option<Notation>,
     /// How its values are written.
@@ -115,27 +106,21 @@ pub struct Column {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub roles: BTreeSet<Role>,
     /// Whether it is a fixed trait, or a state that changes.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stability: Option<Stability>,
     /// The traits that can be computed back from it.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub derived_from: Option<Derivation>,
     /// The classes of data that a grant needs for it, beside those of its table.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_class: Option<VariableClasses>,
     /// Its part in a clinical statement.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clinical_role: Option<ClinicalRoles>,
     /// Columns with the same fact repeat each other in different tables.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fact: Option<String>,
     /// The name that it shares with its numbered siblings, and its own number.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub series: Option<(String, u32)>,
     /// Columns with the same key join.
@@ -145,7 +130,6 @@ pub struct Column {
     #[serde(default, skip_serializing_if = "Not::not")]
     pub primary: bool,
     /// Whether a person has said that it joins no other column. No join is then proposed.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Not::not")]
     pub joins_nothing: bool,
     /// The pseudonym space of its key, if not that of its kind.
@@ -158,7 +142,6 @@ pub struct Column {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pad: Option<u8>,
     /// Whether leading zeros beyond the width of `pad` are removed.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Not::not")]
     pub trim: bool,
     /// For ages: `days`, `weeks`, `months`, or the column that has the unit.
@@ -168,15 +151,12 @@ pub struct Column {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub of: Option<String>,
     /// For an age: the column with the date on which the patient had it.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
     /// For the date on which a stay ends: the column with the date on which it began.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<String>,
     /// For results: the identifying kind that each code in the column `of` stands for.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub items: BTreeMap<String, Kind>,
     /// Whether a released cell must not be empty.
@@ -204,7 +184,6 @@ pub struct Column {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub confirmed_by: Option<String>,
     /// What its values looked like when it was confirmed. It is withheld if they change.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub forms: BTreeSet<Form>,
     /// The steward's reason to release it, although the check objects.
@@ -221,7 +200,6 @@ pub struct Column {
 /// How the values of a column are written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ValueType {
     /// Anything. Each cell is judged by itself.
     #[default]
@@ -265,7 +243,6 @@ pub enum ValueType {
 /// How precisely a source knows the dates of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum DatePrecision {
     /// The day is true.
     Day,
@@ -277,7 +254,6 @@ pub enum DatePrecision {
 
 /// Why a schema cannot be used.
 #[derive(Debug, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum SchemaError {
     /// The file is malformed.
     #[error("invalid schema: {0}")]
@@ -502,7 +478,6 @@ impl Table {
     }
 
     /// The other columns with numbers of patients, such as that of a mother or a contact.
-    #[doc(hidden)]
     pub fn relatives(&self) -> impl Iterator<Item = usize> {
         let own = self.link().filter(|own| self.through.is_none() && own.key.is_some());
         (0..self.columns.len()).filter(move |at| {
@@ -513,7 +488,6 @@ impl Table {
 
     /// The model that an entry of a schema file declares, with the kind that it implies. `None` if
     /// it says neither what the column is nor how it is written, so that these are inferred.
-    #[doc(hidden)]
     pub fn declaration(&self, entry: &Column) -> Option<Column> {
         let is_link = [&self.patient, &self.through].contains(&&Some(entry.name.clone()));
         let implied = match entry.value_type {
@@ -573,19 +547,16 @@ impl Column {
     }
 
     /// Whether a person has confirmed this entry. A standard cannot vouch for one site's cells.
-    #[doc(hidden)]
     pub fn is_confirmed_by_person(&self) -> bool {
         self.is_confirmed() && !self.confirmed_by.iter().any(|name| name.starts_with("standard:"))
     }
 
     /// Whether the steward has given a reason to release it against the check.
-    #[doc(hidden)]
     pub fn is_overruled(&self) -> bool {
         self.is_confirmed_by_person() && self.overruled.iter().any(|why| !why.trim().is_empty())
     }
 
     /// Whether the entry says that its cells are of several kinds, each to be treated as its own.
-    #[doc(hidden)]
     pub fn is_screened_by_cell(&self) -> bool {
         let has_results = self.of.is_some() || self.roles.contains(&Role::Results);
         self.value_type == ValueType::Narrative
@@ -593,7 +564,6 @@ impl Column {
     }
 
     /// Whether its kind allows it to hold the results of several items.
-    #[doc(hidden)]
     pub fn may_hold_results(&self) -> bool {
         let class = self.kind.map(Kind::class);
         matches!(class, None | Some(Class::Sensitive | Class::Other | Class::FreeText))

@@ -32,7 +32,6 @@ pub struct ProfilePart {
     items: Vec<Item>,
 }
 
-#[doc(hidden)]
 impl Profile {
     /// Starts at row `first` of a table with `total` rows.
     #[must_use]
@@ -71,7 +70,6 @@ pub struct IndexPart {
     links: GroupLinks,
 }
 
-#[doc(hidden)]
 impl Indexer {
     /// Adds the patients that a partition's links lead to.
     pub fn add_owners(&mut self, owners: Owners) {
@@ -140,7 +138,6 @@ pub struct SharedIndex {
     identifiers: IdentifierShard,
 }
 
-#[doc(hidden)]
 impl Index {
     pub fn to_shared(&self) -> SharedIndex {
         let numbers = |(column, dates): (&String, &Vec<Date>)| {
@@ -242,7 +239,6 @@ impl IdentifierShard {
     }
 }
 
-#[doc(hidden)]
 impl Identifiers {
     /// Splits the values that were added or absorbed.
     pub fn split(&self, shards: usize) -> Vec<IdentifierShard> {

@@ -21,13 +21,11 @@ pub trait Cells {
     /// The text of a cell; empty for null.
     fn text(&self, row: usize, column: usize) -> &str;
     /// The texts of a column, for one dynamic call.
-    #[doc(hidden)]
     fn texts(&self, column: usize) -> Vec<&str> {
         (0..self.rows()).map(|row| self.text(row, column)).collect()
     }
     /// Some texts, and for each row the index of its own. Equal cells mostly share an index, and
     /// filled texts come in the order of their first rows.
-    #[doc(hidden)]
     fn dictionary(&self, column: usize) -> (Vec<&str>, Cow<'_, [u32]>) {
         let (mut values, mut codes) = (Vec::new(), Vec::with_capacity(self.rows()));
         for run in self.texts(column).chunk_by(|a, b| cell::is_same(a.as_bytes(), b.as_bytes())) {
@@ -95,7 +93,6 @@ impl Profile {
     }
 
     /// Starts on the [located](crate::locator::Located) variables of a table.
-    #[doc(hidden)]
     pub fn of_variables(file: &str, table: &Table) -> Profile {
         let names: Vec<&str> = table.columns.iter().map(own_header).collect();
         let findings = TableScanner::new(&names, Options::default()).finish();
@@ -103,7 +100,6 @@ impl Profile {
     }
 
     /// Takes over the samples and findings of the columns that no variable changes.
-    #[doc(hidden)]
     pub fn adopt(&mut self, first: FirstProfile, is_unchanged: impl Fn(usize) -> bool) {
         for (at, (own, earlier)) in self.columns.iter_mut().zip(first.columns).enumerate() {
             if is_unchanged(at) {
@@ -114,7 +110,6 @@ impl Profile {
     }
 
     /// The columns that are not [adopted](Profile::adopt), with the detector's proposals.
-    #[doc(hidden)]
     pub fn unread_columns(&self) -> impl Iterator<Item = (usize, &ColumnFinding)> {
         let findings = self.columns.iter().map(|column| &column.finding).enumerate();
         findings.filter(|(at, _)| !self.adopted.contains(at))
@@ -147,7 +142,6 @@ impl Profile {
     }
 
     /// The detector's proposals, which the caller may revise until the profile is added.
-    #[doc(hidden)]
     pub fn findings_mut(&mut self) -> impl Iterator<Item = &mut ColumnFinding> {
         self.columns.iter_mut().map(|column| &mut column.finding)
     }

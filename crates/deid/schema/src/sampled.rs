@@ -3,8 +3,6 @@
 use crate::profile::Profile;
 
 /// The samples of one column. They hold patient data.
-#[doc(hidden)]
-#[non_exhaustive]
 pub struct SampledColumn<'a> {
     pub name: &'a str,
     /// The cells of evenly spaced rows; empty if missing.
@@ -15,7 +13,6 @@ pub struct SampledColumn<'a> {
     pub level: u32,
 }
 
-#[doc(hidden)]
 impl Profile {
     /// The samples of each column, in the order of the file.
     pub fn sampled_columns(&self) -> impl Iterator<Item = SampledColumn<'_>> {

@@ -6,7 +6,6 @@ use medveil_detect::{answers, header_kind, hidden_identifier};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::{cell, pattern};
 
-#[doc(hidden)]
 pub use medveil_notes::has_coordinates;
 
 use crate::model::{Column, ValueType};
@@ -55,7 +54,6 @@ pub fn stray(column: &Column, cell: &str, matters: impl Fn(&Kind) -> bool) -> Op
 }
 
 /// Like [`stray`], but only by a form that clinical terms and codes do not have by chance.
-#[doc(hidden)]
 pub fn certainly_stray(
     column: &Column,
     cell: &str,
@@ -143,7 +141,6 @@ pub fn announced(item: &str) -> Option<Kind> {
 
 /// Whether an item announces an address only by the abbreviation that begins it. `RUE sensation`
 /// is about an arm, and `LAT view` about a radiograph.
-#[doc(hidden)]
 pub fn is_false_address(item: &str) -> bool {
     item.split_once(' ').is_some_and(|(first, rest)| {
         first.len() == 3
@@ -177,7 +174,6 @@ pub fn can_be(kind: Kind, result: &str) -> bool {
 
 /// Whether a cell is a range of round quantities, such as the dose `600-1200`. A telephone number
 /// of seven digits is rarely round in both halves.
-#[doc(hidden)]
 pub fn is_range(cell: &str) -> bool {
     let end = |digits: &str| {
         let is_plain = digits.len() <= 6 && !digits.starts_with('0');

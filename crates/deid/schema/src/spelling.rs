@@ -6,7 +6,6 @@ use medveil_identifiers::cell;
 
 /// What `stay_lodge`, `Stay Lodge` and `STAYLODGE` share. Signs with a meaning remain: `NEUT%` is
 /// not `NEUT#`, `CD4-` is not `CD4`, and `q1_1` is not `q11`.
-#[doc(hidden)]
 pub fn header_key(header: &str) -> String {
     let header = cell::header(header);
     let mut key = String::with_capacity(header.len());
@@ -22,7 +21,6 @@ pub fn header_key(header: &str) -> String {
 
 /// For each `known` header, its index in `present`. Equal spellings pair first. Others pair only
 /// where there is no choice.
-#[doc(hidden)]
 pub fn match_headers(known: &[&str], present: &[&str]) -> Vec<Option<usize>> {
     let (mut found, mut is_taken) = (vec![None; known.len()], vec![false; present.len()]);
     let keys: [fn(&str) -> String; 3] =
@@ -45,7 +43,6 @@ pub fn match_headers(known: &[&str], present: &[&str]) -> Vec<Option<usize>> {
 }
 
 /// The name that a header shares with its namesakes and its numbered siblings.
-#[doc(hidden)]
 pub fn header_family(header: &str) -> String {
     crate::header::family(header).unwrap_or_else(|| header_key(header))
 }

@@ -11,7 +11,6 @@ const DISCHARGE: &[&str] = &["disch", "dsch", "出院", "b15"];
 const END: &[&str] = &["end", "stop"];
 
 /// The two ends of the stays in a table. Its `since` decides, or else its headers do.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StayEnds<'a> {
     /// The table and its column of first days, if it has a `since`.
@@ -41,7 +40,6 @@ impl<'a> StayEnds<'a> {
 
 impl Table {
     /// The `since` of a column; `None` unless it joins two different dates of events.
-    #[doc(hidden)]
     pub fn start_of(&self, end: &Column) -> Option<&str> {
         let start = &self.columns[self.position(end.since.as_ref()?)?];
         let are_dates = [start.kind, end.kind] == [Some(Kind::EventDate); 2];

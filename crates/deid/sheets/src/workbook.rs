@@ -49,7 +49,6 @@ pub struct Table {
 }
 
 /// A [`Table`] whose text is encrypted if it is on the disk.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct SpooledTable {
     pub text: Spooled,
@@ -82,7 +81,6 @@ impl Workbook {
     ///
     /// # Errors
     /// Those of [`open`](Workbook::open).
-    #[doc(hidden)]
     pub fn open_content(open: &dyn Fn() -> io::Result<Content>) -> Result<Workbook, SheetError> {
         catch_panics(|| Workbook::read(open))
     }
@@ -156,7 +154,6 @@ impl Workbook {
     ///
     /// # Errors
     /// The first fault, with its cell.
-    #[doc(hidden)]
     pub fn spooled_table(&mut self, sheet: &Sheet) -> Result<Option<SpooledTable>, SheetError> {
         let (name, limit) = (&sheet.name, self.limit);
         let table = catch_panics(|| match &mut self.book {

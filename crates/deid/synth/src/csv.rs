@@ -30,7 +30,6 @@ pub fn write_all(
 }
 
 /// Like [`write_all`], for a given hospital.
-#[doc(hidden)]
 pub fn write(
     dir: &Path,
     patients: u64,

@@ -42,7 +42,6 @@ impl Hospital {
     }
 
     /// Chooses English for the clinical content of its tables and FHIR resources.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_english_values(self, is_english: bool) -> Self {
         Self { is_english, ..self }

@@ -68,7 +68,6 @@ mod place;
 mod prescribe;
 mod put;
 mod recognition;
-#[doc(hidden)]
 pub mod split;
 mod stream;
 pub mod tumours;
@@ -85,7 +84,6 @@ pub use patient::{
     Contact, Diagnosis, Flag, Marital, Measurement, Patient, Prescription, Social, Visit,
 };
 pub use place::{Address, Place};
-#[doc(hidden)]
 pub use recognition::is_output;
 
 /// A format that the hospital can be written in.

@@ -3,7 +3,6 @@
 use crate::csv::TABLES;
 
 /// Whether a file with this relative path and these first bytes is synthetic output.
-#[doc(hidden)]
 pub fn is_output(path: &str, start: &[u8]) -> bool {
     // Every record names a patient such as `P00000001`.
     let names_patient =

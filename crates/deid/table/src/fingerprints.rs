@@ -44,7 +44,6 @@ pub(super) fn identity_space(binding: &Binding, at: usize) -> u64 {
 }
 
 /// The fingerprint that tables give a visit number, for visits in other formats.
-#[doc(hidden)]
 pub fn visit_id(number: &str) -> u64 {
     id(push(SEED, Kind::VisitNumber.namespace()), number)
 }

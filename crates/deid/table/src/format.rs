@@ -88,7 +88,6 @@ pub trait TableFormat: Debug + Sync {
     }
 
     /// Like [`cells`](Self::cells), but only the first call reads the file.
-    #[doc(hidden)]
     fn stored_cells(
         &self,
         input: File,
@@ -135,7 +134,6 @@ pub trait TableFormat: Debug + Sync {
     ) -> Result<Vec<(String, Column)>, TableError>;
 
     /// Like [`select`](Self::select), with the number of all records if the format counts them.
-    #[doc(hidden)]
     fn select_counted(
         &self,
         input: File,
@@ -231,7 +229,6 @@ pub trait TableFormat: Debug + Sync {
 
     /// Notes what speaks against the kept columns, as [`deidentify`](Self::deidentify) does.
     /// Returns `false` if only that can tell all of it.
-    #[doc(hidden)]
     fn test_kept_columns(
         &self,
         _input: File,
@@ -243,7 +240,6 @@ pub trait TableFormat: Debug + Sync {
     }
 
     /// Feeds the measure of risk as [`deidentify`](Self::deidentify) would, but writes nothing.
-    #[doc(hidden)]
     fn rehearse(
         &self,
         _input: File,

@@ -67,7 +67,6 @@ mod pass;
 mod reader;
 mod reading;
 mod recode;
-#[doc(hidden)]
 pub mod register;
 mod release;
 mod repeated;
@@ -90,33 +89,27 @@ pub use medveil_deid_core::persons::{PatientColumns, Persons, SubjectColumn};
 pub use medveil_deid_core::workload::{TableWorkload, WorkloadTrial};
 
 pub use crate::assess::Attributes;
-#[doc(hidden)]
 pub use crate::bind::SUBJECT_KINDS;
 pub use crate::bind::{Binding, subject_of};
-#[doc(hidden)]
 pub use crate::block::StoredTable;
 pub use crate::by_name::*;
 pub use crate::columns::{Filter, Test};
-#[doc(hidden)]
 pub use crate::csv::cached::CachedCsv;
 pub use crate::csv::format::Csv;
 pub use crate::csv::open::clean_csv;
 pub use crate::distinct::Distinct;
 pub use crate::fate::{BoundColumn, Fate};
-#[doc(hidden)]
 pub use crate::fingerprints::visit_id;
 pub use crate::format::{TableFormat, Written};
 pub use crate::gather::WantedFacts;
 pub use crate::generalise::Generalisation;
 pub use crate::linkage::{Tie, fingerprint_in};
-#[doc(hidden)]
 pub use crate::local::{
     Band, Conflict, Labelling, Recoder, Tightening, Timelines, TraitOutcome, Waiting, WayOut,
 };
 pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
 pub use crate::modelled::patient_pseudonyms;
 pub use crate::outcome::{Protection, TableOutcome};
-#[doc(hidden)]
 pub use crate::parquet::chunks::Chunks as ParquetChunks;
 pub use crate::parquet::description::ParquetDescription;
 pub use crate::parquet::format::Parquet;
@@ -126,7 +119,6 @@ pub use crate::parquet::merge::merge_partitions;
 pub use crate::parquet::part::{ParquetRecords, write_records};
 pub use crate::parquet::parts::{IN_PARTS, hash_parts, patients_of_parts};
 pub use crate::parquet::record as parquet_record;
-#[doc(hidden)]
 pub use crate::parquet::spread::exchange;
 pub use crate::parquet::spread::partition::Partition;
 pub use crate::parquet::spread::{Answers, Cluster, Round, Spread};
@@ -139,11 +131,9 @@ pub use crate::shared_facts::{SharedFacts, TableContext, Terms};
 pub use crate::summary::{Grain, TableSummary};
 pub use crate::survey::{Column, Sought, Survey};
 pub use crate::watch::Hidden;
-#[doc(hidden)]
 pub use crate::watch::is_watched;
 
 // The names that these types had in earlier versions.
-#[doc(hidden)]
 pub use crate::{
     SharedFacts as Alike, TableContext as Beside, TableSummary as Look, WantedFacts as Wanted,
 };

@@ -58,7 +58,6 @@ impl ColumnSamples {
     }
 
     /// Samples some columns of the table's next block, in a pass that reads it for another purpose.
-    #[doc(hidden)]
     pub fn add(&mut self, block: &dyn Cells, columns: &[usize]) {
         /// Below this rank, so few rows qualify that they are best read one by one.
         const RARE: u64 = u64::MAX / 64;

@@ -177,53 +177,44 @@ impl SharedFacts {
     }
 
     /// Lets the tables that are released from now on feed this measure. Returns the one before.
-    #[doc(hidden)]
     pub fn replace_linker(&mut self, linker: Option<Linker>) -> Option<Linker> {
         std::mem::replace(&mut self.linker, linker)
     }
 
     /// Lets the partitions of a cluster send their observations to so many tasks.
-    #[doc(hidden)]
     pub fn set_shards(&mut self, shards: usize) {
         self.shards = shards;
     }
 
     /// Makes the tables follow a delivery's `labels`, and drop the newcomers who are `waiting`.
-    #[doc(hidden)]
     pub fn follow(&mut self, labels: &SharedLabels, waiting: &[u64]) {
         self.waiting = waiting.to_vec();
         self.frozen = Some(labels.clone());
     }
 
     /// Lets the tables that are observed or released from now on list their patients.
-    #[doc(hidden)]
     pub fn begin_roll(&mut self) {
         self.roll_call = Some(RollCall::default());
     }
 
-    #[doc(hidden)]
     pub fn take_roll(&mut self) -> std::io::Result<Roll> {
         self.roll_call.take().unwrap_or_default().finish()
     }
 
-    #[doc(hidden)]
     pub fn roll_call(&self) -> Option<&RollCall> {
         self.roll_call.as_ref()
     }
 
-    #[doc(hidden)]
     pub fn linker(&self) -> Option<&Linker> {
         self.linker.as_ref()
     }
 
     /// Tells the measure that all records of a table were released.
-    #[doc(hidden)]
     pub fn end_table(&mut self, file: &str) {
         self.linker.iter_mut().for_each(|linker| linker.end_table(file));
     }
 
     /// Lets the passes over a file share its blocks.
-    #[doc(hidden)]
     pub fn add_stored(&mut self, file: &str, table: &Arc<StoredTable>) {
         self.stored.insert(file.to_owned(), Arc::clone(table));
     }

@@ -27,7 +27,6 @@ pub enum Grain {
 }
 
 impl Grain {
-    #[doc(hidden)]
     pub fn from_row(row: Option<RowUnit>) -> Grain {
         match row {
             Some(RowUnit::Patient) => Grain::Person,

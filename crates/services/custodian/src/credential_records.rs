@@ -31,7 +31,6 @@ const MAPPED_DIAGNOSIS: &str = "condition_source_value";
 
 /// The columns of tables. Those that are not named are recognised.
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Columns {
     /// The column with the hospital's own numbers of patients.
     pub subject: Option<String>,
@@ -51,7 +50,6 @@ pub struct Columns {
 
 /// The records of some patients.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct Found {
     /// The different records, by the patient's number.
     pub records: BTreeMap<String, BTreeSet<Record>>,
@@ -62,7 +60,6 @@ pub struct Found {
     /// The tables that were read.
     pub tables: Vec<Table>,
     /// The places of the unreadable cells.
-    #[doc(hidden)]
     pub report: ReadReport,
 }
 
@@ -75,7 +72,6 @@ pub struct Table {
 
 /// The reasons why no records can be read.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ReadError {
     /// An input is unreadable.
     #[error(transparent)]
@@ -100,7 +96,6 @@ impl Found {
     }
 
     /// The same by a source dictionary, which gives the columns that are not named.
-    #[doc(hidden)]
     pub fn read_described(
         inputs: &[PathBuf],
         dictionary: &Schema,

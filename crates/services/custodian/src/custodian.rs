@@ -143,7 +143,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// Takes a folder with changed records only after nothing was written to it for this time.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_quiet_time(self, quiet_time: Duration) -> Self {
         Custodian { quiet_time, ..self }

@@ -10,7 +10,6 @@ use crate::selection::refusal;
 
 /// A reason that a custodian has noted for a release.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Obstacle {
     /// The name for programs.
     pub name: &'static str,
@@ -40,7 +39,6 @@ impl Obstacle {
 
 /// The numbers of releases that a custodian owes under grants in force.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Backlog {
     /// Those that it will try again.
     pub waiting: u64,

@@ -38,7 +38,6 @@ pub trait Ledger: Reader {
     }
 
     /// Asks a resting chain for blocks, so that the ledger's time keeps up with a deadline.
-    #[doc(hidden)]
     fn wake(&self) {}
 
     /// Signs an action with the custodian's account, submits it, and waits until it is final.

@@ -90,14 +90,12 @@
 mod amendments;
 pub mod audit;
 pub mod bundle;
-#[doc(hidden)]
 pub mod care;
 mod case;
 mod challenge_answer;
 mod changes;
 pub mod classes;
 mod cohort;
-#[doc(hidden)]
 pub mod common_model;
 mod comparison;
 mod completion;
@@ -122,7 +120,6 @@ mod interrupt;
 pub mod joint;
 mod joint_memory;
 mod keys;
-#[doc(hidden)]
 pub mod knowledge;
 mod layout;
 pub mod ledger;
@@ -137,7 +134,6 @@ pub mod openings;
 mod pacs_source;
 pub mod patients;
 pub mod payroll;
-#[doc(hidden)]
 pub mod persons;
 mod placed;
 mod plan_store;
@@ -145,7 +141,6 @@ mod plans;
 pub mod preview;
 mod profile;
 mod progress;
-#[doc(hidden)]
 pub mod project;
 mod proven_consents;
 mod proven_file;
@@ -168,11 +163,9 @@ mod shared_drugs;
 mod source;
 pub mod source_check;
 mod source_fault;
-#[doc(hidden)]
 pub mod statement;
 pub mod store;
 mod temporary_refusals;
-#[doc(hidden)]
 pub mod trace;
 mod turn;
 mod variables;

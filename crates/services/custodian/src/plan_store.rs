@@ -46,13 +46,11 @@ impl PlanStore {
     ///
     /// # Errors
     /// The file cannot be written.
-    #[doc(hidden)]
     pub fn settle(&self, dataset: DatasetId, plan: &Plan) -> Result<(), CustodianError> {
         self.write(self.settled_path(dataset), plan)
     }
 
     /// The plan that new contracts on a dataset begin with, as JSON.
-    #[doc(hidden)]
     pub fn settled(&self, dataset: DatasetId) -> Option<String> {
         std::fs::read_to_string(self.settled_path(dataset)).ok()
     }

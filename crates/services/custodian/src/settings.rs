@@ -110,7 +110,6 @@ pub enum Place {
 
 impl Place {
     /// The address of a FHIR server. It is held as a path, since this enum cannot gain a variant.
-    #[doc(hidden)]
     pub fn fhir_address(&self) -> Option<&str> {
         let Place::Folder(path) = self else { return None };
         path.to_str().filter(|text| fhir_source::Address::is_meant(text))
@@ -223,7 +222,6 @@ fn locate(home: &Path, folder: &Path) -> PathBuf {
 
 impl Settings {
     /// The folder in which a node keeps what the ledger cannot rebuild.
-    #[doc(hidden)]
     pub const RECORDS: &str = "node-records";
 
     /// The settings with paths relative to `home`. The default `folder` is found also after a node

@@ -32,7 +32,6 @@ use crate::versions::{check_whole_files, reading, unreadable};
 
 /// What a source contains.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Contents {
     /// The patient column of its tables; empty if it has no tables.
     pub patient: String,
@@ -49,7 +48,6 @@ pub struct Contents {
     /// The columns without a data class, by file. Only a grant of every class covers them.
     pub unclassified: BTreeMap<String, Vec<String>>,
     /// What the dataset's mapping makes of the source. The other fields then describe its result.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mapped: Option<Mapped>,
     /// The protected figures for its description, if they were asked for.
@@ -59,7 +57,6 @@ pub struct Contents {
 
 /// What one file of a source contains.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct FileContents {
     /// The path in the dataset.
     pub path: String,
@@ -84,7 +81,6 @@ pub fn check(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents,
 ///
 /// # Errors
 /// As [`check`], or the figures cannot be stored.
-#[doc(hidden)]
 pub fn check_and_profile(
     settings: &Settings,
     dataset: &DatasetSettings,
@@ -97,7 +93,6 @@ pub fn check_and_profile(
 ///
 /// # Errors
 /// As those, or the source lacks a declared column.
-#[doc(hidden)]
 pub fn check_numbers(
     settings: &Settings,
     dataset: &DatasetSettings,
@@ -111,7 +106,6 @@ pub fn check_numbers(
 ///
 /// # Errors
 /// The reason why it cannot be read.
-#[doc(hidden)]
 pub fn extract(dataset: &DatasetSettings, folder: &Path) -> Result<(), Reason> {
     copy_remote(dataset, &Buckets::default(), folder).map_err(to_reason)
 }
@@ -152,7 +146,6 @@ pub fn registration(
 }
 
 /// The custodian's copy of a dataset's latest version, if there is one.
-#[doc(hidden)]
 pub fn latest_copy(settings: &Settings, label: Slug) -> Option<PathBuf> {
     let copies = std::fs::read_dir(settings.folder.join("sources").join(label.as_str())).ok()?;
     let numbered = copies
@@ -166,7 +159,6 @@ pub fn latest_copy(settings: &Settings, label: Slug) -> Option<PathBuf> {
 ///
 /// # Errors
 /// The custodian's folder cannot be written.
-#[doc(hidden)]
 pub fn accept(settings: &Settings, label: Slug, fault: &str) -> Result<PathBuf, CustodianError> {
     let path = acceptance_file(&settings.folder, label);
     let partial = path.with_extension("partial");

@@ -59,7 +59,6 @@ pub trait Vault {
 
     /// Whether another member's node runs Medveil 0.2. One that does not answer is taken to be
     /// newer.
-    #[doc(hidden)]
     fn runs_version_0_2(&self, _member: OrganisationId) -> bool {
         false
     }

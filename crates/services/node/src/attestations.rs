@@ -23,7 +23,6 @@ use crate::{
     read::ReadError,
 };
 
-#[doc(hidden)]
 impl Node {
     /// The attestations of an object's destruction, in their order.
     ///

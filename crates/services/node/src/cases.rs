@@ -21,7 +21,6 @@ pub struct Cases(PathBuf);
 
 /// Why a revision was not stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Rejection {
     /// It does not follow the latest revision.
     Outdated,
@@ -52,7 +51,6 @@ impl Node {
     ///
     /// # Errors
     /// [`RegisterError`] if the custodian's database cannot be read.
-    #[doc(hidden)]
     pub fn record_number(&self, handle: AccountId) -> Result<Option<String>, RegisterError> {
         let Some(folder) = self.custodian_folder() else { return Ok(None) };
         Ok(patient_with_handle(folder, handle)?.map(|id| identity(&id).into_owned()))

@@ -62,7 +62,6 @@ pub enum Response {
 }
 
 /// A request for [`Voters`].
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(tag = "command", rename_all = "kebab-case")]
 pub enum Poll {
@@ -73,7 +72,6 @@ pub enum Poll {
 }
 
 /// The answer to a [`Poll`].
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Voters {
     /// The key of the node that answers.
@@ -238,7 +236,6 @@ pub fn ask(folder: &Folder, request: &Request, timeout: Duration) -> Result<Resp
 ///
 /// # Errors
 /// Those of [`ask`].
-#[doc(hidden)]
 pub fn ask_voters(folder: &Folder, poll: Poll) -> Result<Option<Voters>, Refusal> {
     if let Ok(voters) = serde_json::from_value(exchange(folder, &poll, TIMEOUT + ROLL_CALL)?) {
         return Ok(voters);

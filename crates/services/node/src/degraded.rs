@@ -6,7 +6,6 @@ use crate::Node;
 
 reasons! {
     /// A loss that the operator must repair.
-    #[non_exhaustive]
     pub enum Degraded {
         /// The index lacks the first blocks.
         HistoryMissing {
@@ -41,7 +40,6 @@ reasons! {
              list them with `medveil consent holds`",
             "{count} 条拒绝或撤回记录未能生效，相关发布已暂停：请用 `medveil consent holds` 查看";
         /// The custodian lacks holds or steward's decisions that the ledger has anchors for.
-        #[doc(hidden)]
         ChangesLost {
             /// Their number.
             count: usize,

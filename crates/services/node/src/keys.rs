@@ -66,7 +66,6 @@ impl KeyFile {
     }
 
     /// The address of this node's seat on a national chain. A key of another kind changes nothing.
-    #[doc(hidden)]
     pub fn national_address(&self, address: Address) -> Address {
         match self.node_key() {
             Some(key) => address.with_sm2_key(key.sm2().verifying_key().to_compressed()),

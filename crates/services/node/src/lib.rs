@@ -68,7 +68,6 @@ mod degraded;
 pub mod delivery;
 mod disk_check;
 pub mod documents;
-#[doc(hidden)]
 pub mod duties;
 mod files;
 pub mod folder;
@@ -109,7 +108,6 @@ pub use keys::KeyFile;
 pub use medveil_protocol::OperatorToken;
 pub use network::Members;
 pub use node::{Config, Node, StartError};
-#[doc(hidden)]
 pub use notifications::Undelivered;
 pub use readiness::Unready;
 pub use refusal::Refusal;

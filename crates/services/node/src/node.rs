@@ -240,7 +240,6 @@ impl Node {
     }
 
     /// The node's identity in national TLS; `None` on an international chain.
-    #[doc(hidden)]
     pub fn tls_identity(&self) -> Option<&Identity> {
         self.tls_identity.as_ref()
     }

@@ -15,7 +15,6 @@ use crate::{Refusal, keys::read_text};
 /// The organisation's identity provider.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct OidcSettings {
     /// The provider's issuer identifier.
     pub issuer: SecureUrl,

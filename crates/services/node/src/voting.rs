@@ -17,7 +17,6 @@ pub(crate) const ROLL_CALL: Duration = Duration::from_secs(20);
 
 impl Node {
     /// The validators' part in recent blocks; `None` if the node has stopped or has no block.
-    #[doc(hidden)]
     pub async fn voting(&self) -> Option<Voting> {
         let turnout = self.engine().turnout();
         self.count_voters(|key| turnout.is_voting(key)).await

@@ -38,7 +38,6 @@ const ADMINISTRATIVE: &str =
 
 /// What became of some messages. Each is known by its position among them.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct Conversion {
     pub resources: Vec<ConvertedResource>,
     /// The segments that are in no resource. The name is empty if they could not be read.
@@ -46,7 +45,6 @@ pub struct Conversion {
 }
 
 /// A resource, with the message and the segments from which it was made.
-#[non_exhaustive]
 pub struct ConvertedResource {
     pub resource: Value,
     pub message: usize,

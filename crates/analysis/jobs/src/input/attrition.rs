@@ -18,7 +18,6 @@ use crate::table::Figures;
 /// Only `used` can be exact, so no difference gives a small count. All counts are withheld under
 /// differential privacy, and if the answer hides its own total.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Attrition {
     /// All rows, rounded.
     pub read: Option<u64>,
@@ -32,7 +31,6 @@ pub struct Attrition {
 
 /// A line of an attrition table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct AttritionStep {
     pub reason: Reason,
     /// The criterion, variable or column.
@@ -45,7 +43,6 @@ pub struct AttritionStep {
 /// Why rows or values are not used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Reason {
     NoIndexDate,
     EvaluationFailed,

@@ -103,7 +103,6 @@ impl Query {
 
 impl Records {
     /// The [`tables`](Records::tables), and those of each further analysis of a study.
-    #[doc(hidden)]
     pub fn all_tables(&self) -> impl Iterator<Item = &TableColumns> {
         self.tables.iter().chain(self.further.iter().flat_map(|records| &records.tables))
     }

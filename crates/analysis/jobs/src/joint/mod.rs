@@ -61,7 +61,6 @@ pub use combiner::{Combiner, Progress};
 pub use hospital::Hospital;
 use medveil_errors::term;
 pub use medveil_masks::is_public_key;
-#[doc(hidden)]
 pub use protocol_1::{is_current_call, is_state_of_protocol_1, suits_protocol_1};
 use serde::Serialize;
 

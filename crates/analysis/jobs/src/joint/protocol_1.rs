@@ -26,7 +26,6 @@ pub(super) const PROTOCOL: &[u8] = b"medveil-joint/1";
 pub(super) const STATE_FORMAT: &[u8] = b"medveil-combiner/1";
 
 /// Whether a query can be answered together with hospitals that run Medveil 0.2.
-#[doc(hidden)]
 pub fn suits_protocol_1(query: &Query, rules: Rules) -> bool {
     let question = &query.question;
     let has_rounded_means = rules.round > 1 && !question.measure.is_empty();
@@ -36,13 +35,11 @@ pub fn suits_protocol_1(query: &Query, rules: Rules) -> bool {
 }
 
 /// Whether a combiner of Medveil 0.2 stored this state.
-#[doc(hidden)]
 pub fn is_state_of_protocol_1(state: &[u8]) -> bool {
     state.starts_with(STATE_FORMAT)
 }
 
 /// Whether a call is in a later protocol than that of 0.2.
-#[doc(hidden)]
 pub fn is_current_call(call: &[u8]) -> bool {
     Call::from_bytes(call).is_some_and(|call| !call.in_protocol_1)
 }

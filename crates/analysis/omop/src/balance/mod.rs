@@ -40,7 +40,6 @@ pub(crate) struct Account {
 
 /// What has become of each table of a source. Its counts and names stay with the hospital.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Balance(BTreeMap<String, TableBalance>);
 
 #[derive(Clone, Debug, Serialize)]

@@ -42,7 +42,6 @@ pub(crate) const FROM_EHR: &str = "32817";
 
 /// What a mapping has made of a source.
 #[derive(Clone, Debug, serde::Serialize)]
-#[non_exhaustive]
 pub struct Mapped {
     pub coverage: Coverage,
     pub balance: Balance,
@@ -53,14 +52,11 @@ pub struct Mapped {
     #[serde(skip)]
     pub read: Vec<String>,
     /// Those of them that have restricted or genomic data.
-    #[doc(hidden)]
     #[serde(skip)]
     pub guarded: Vec<String>,
     /// The source dictionary by which they were read. It is empty if the mapping has none.
-    #[doc(hidden)]
     #[serde(skip)]
     pub dictionary: medveil_schema::Schema,
-    #[doc(hidden)]
     #[serde(skip)]
     pub confirmation: Confirmation,
     /// The tables that no rule reads.

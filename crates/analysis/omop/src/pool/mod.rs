@@ -38,7 +38,6 @@ const CDM_5_4: &str = "756265";
 
 /// How releases are pooled.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct PoolOptions<'a> {
     /// Whether the tables are Parquet rather than CSV.
     pub parquet: bool,

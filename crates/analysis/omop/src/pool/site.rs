@@ -21,7 +21,6 @@ const MAX_RECEIPT: u64 = 256 << 20;
 pub(super) const NAME: &str = "care_site_name";
 
 /// A release of a dataset in the common model.
-#[non_exhaustive]
 pub struct Site {
     /// Its name in the pooled tables.
     pub(super) name: String,

@@ -16,7 +16,6 @@ use crate::model::Domain;
 
 /// The figures of a pooled data set.
 #[derive(Serialize)]
-#[non_exhaustive]
 pub struct Summary {
     /// The datasets of the study that it lacks.
     missing: Vec<String>,

@@ -157,7 +157,6 @@ impl Counts {
     }
 
     /// Like [`read`](Counts::read). The report is filled in even if reading fails.
-    #[doc(hidden)]
     pub fn read_with_report(
         inputs: &[PathBuf],
         named: &Named,

@@ -7,7 +7,6 @@ use super::{origin::appears_local, sessions};
 
 /// How a node recognises its operator. By default, nobody is the operator.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct OperatorAccess {
     /// Local requests with this bearer token are the operator's.
     pub token: Option<OperatorToken>,

@@ -19,7 +19,6 @@ pub mod outbreaks;
 #[cfg(feature = "consortium")]
 pub mod pacs;
 #[cfg(feature = "consortium")]
-#[doc(hidden)]
 pub mod surveillance;
 #[cfg(feature = "consortium")]
 pub mod syndromes;
@@ -30,7 +29,6 @@ mod syndromes_contract;
 #[cfg(feature = "consortium")]
 mod syndromes_sender;
 
-#[doc(hidden)]
 pub use medveil_steward::command::sample_visit;
 pub use medveil_steward::command::{
     anonymize, assess, clean_text, cores, key, plan, plan_file, random, read_key, reidentify,

@@ -108,7 +108,6 @@ impl Execute for ConsentGrant {
 
 impl Action {
     /// What the action does. Unlike [`ActionSpec::doc`], it tells an objection from a consent.
-    #[doc(hidden)]
     pub fn description(&self) -> Text {
         match self {
             Action::ConsentGrant(grant) => ConsentEffect::of(&grant.provisions).action(),

@@ -18,7 +18,6 @@ use crate::state::trail::{Reason, Step};
 /// > records of the version before to its own.
 ///
 /// See `docs/spec/contracts.md`.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct DatasetUpdate {
@@ -33,7 +32,6 @@ pub struct DatasetUpdate {
 }
 
 /// The differences between two versions of a dataset.
-#[doc(hidden)]
 #[derive(
     Clone,
     Copy,

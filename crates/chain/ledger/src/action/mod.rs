@@ -14,7 +14,6 @@ pub mod audit_challenge;
 pub mod audit_notarise;
 pub mod audit_verdict;
 pub mod budget_set;
-#[doc(hidden)]
 pub mod care_open;
 pub mod certificate_register;
 pub mod certificate_revoke;
@@ -23,14 +22,11 @@ pub mod consent_grant;
 pub mod consent_narrow;
 pub mod consent_record;
 pub mod consent_withdraw;
-#[doc(hidden)]
 pub mod contract_allow_summaries;
 pub mod contract_assume;
 pub mod contract_classify;
 pub mod contract_countersign;
-#[doc(hidden)]
 pub mod contract_extend;
-#[doc(hidden)]
 pub mod contract_host;
 pub mod contract_publish;
 pub mod contract_publish_with_policy;
@@ -44,15 +40,12 @@ pub mod custody_report_partial;
 pub mod custody_request_key;
 pub mod custody_retire;
 pub mod dataset_register;
-#[doc(hidden)]
 pub mod dataset_update;
-#[doc(hidden)]
 pub mod deletion_order;
 pub mod delivery_attest;
 pub mod delivery_describe;
 pub mod destruction_attest;
 pub mod destruction_order;
-#[doc(hidden)]
 pub mod export_declare;
 pub mod export_file;
 pub mod export_review;
@@ -85,11 +78,8 @@ pub mod release_post;
 pub mod request_cancel;
 pub mod request_submit;
 pub mod request_vote;
-#[doc(hidden)]
 pub mod run_approve;
-#[doc(hidden)]
 pub mod run_release;
-#[doc(hidden)]
 pub mod run_start;
 pub mod sandbox_end;
 pub mod sandbox_enrol;
@@ -118,7 +108,6 @@ pub use audit_challenge::AuditChallenge;
 pub use audit_notarise::AuditNotarise;
 pub use audit_verdict::AuditVerdict;
 pub use budget_set::BudgetSet;
-#[doc(hidden)]
 pub use care_open::CareOpen;
 pub use certificate_register::CertificateRegister;
 pub use certificate_revoke::CertificateRevoke;
@@ -127,14 +116,11 @@ pub use consent_grant::ConsentGrant;
 pub use consent_narrow::ConsentNarrow;
 pub use consent_record::ConsentRecord;
 pub use consent_withdraw::ConsentWithdraw;
-#[doc(hidden)]
 pub use contract_allow_summaries::ContractAllowSummaries;
 pub use contract_assume::ContractAssume;
 pub use contract_classify::ContractClassify;
 pub use contract_countersign::ContractCountersign;
-#[doc(hidden)]
 pub use contract_extend::ContractExtend;
-#[doc(hidden)]
 pub use contract_host::ContractHost;
 pub use contract_publish::ContractPublish;
 pub use contract_publish_with_policy::ContractPublishWithPolicy;
@@ -148,15 +134,12 @@ pub use custody_report_partial::CustodyReportPartial;
 pub use custody_request_key::CustodyRequestKey;
 pub use custody_retire::CustodyRetire;
 pub use dataset_register::DatasetRegister;
-#[doc(hidden)]
 pub use dataset_update::DatasetUpdate;
-#[doc(hidden)]
 pub use deletion_order::DeletionOrder;
 pub use delivery_attest::DeliveryAttest;
 pub use delivery_describe::DeliveryDescribe;
 pub use destruction_attest::DestructionAttest;
 pub use destruction_order::DestructionOrder;
-#[doc(hidden)]
 pub use export_declare::ExportDeclare;
 pub use export_file::ExportFile;
 pub use export_review::ExportReview;
@@ -189,11 +172,8 @@ pub use release_post::ReleasePost;
 pub use request_cancel::RequestCancel;
 pub use request_submit::RequestSubmit;
 pub use request_vote::RequestVote;
-#[doc(hidden)]
 pub use run_approve::RunApprove;
-#[doc(hidden)]
 pub use run_release::RunRelease;
-#[doc(hidden)]
 pub use run_start::RunStart;
 pub use sandbox_end::SandboxEnd;
 pub use sandbox_enrol::SandboxEnrol;

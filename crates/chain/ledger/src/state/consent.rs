@@ -66,7 +66,6 @@ impl ConsentEffect {
     }
 
     /// Describes the action that signs such provisions.
-    #[doc(hidden)]
     pub const fn action(self) -> Text {
         match self {
             Self::Permit => Text { en: "gives a consent", zh: "给予授权" },
@@ -79,7 +78,6 @@ impl ConsentEffect {
     }
 
     /// Describes the event of signing such provisions.
-    #[doc(hidden)]
     pub const fn granted(self) -> Text {
         match self {
             Self::Permit => Text { en: "a consent was given", zh: "已给予授权" },
@@ -92,7 +90,6 @@ impl ConsentEffect {
     }
 
     /// Describes the event of withdrawing such provisions.
-    #[doc(hidden)]
     pub const fn withdrawn(self) -> Text {
         match self {
             Self::Permit => Text { en: "a consent was withdrawn", zh: "授权已撤回" },

@@ -26,11 +26,9 @@ pub struct Destruction {
 }
 
 /// The first edition of the rules in which only a person attests for a release's recipient.
-#[doc(hidden)]
 pub const HOLDER_RULES: u64 = 5;
 
 /// The attestations of a release's recipient since [`HOLDER_RULES`], with their heights.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct RecipientAttestations {
     /// That of its node, which covers only the node's own copy.

@@ -166,7 +166,6 @@ impl Outflow {
 ///
 /// The last one is under [`Departure::last_key`]. Since rules 5, those before it in the same year
 /// become the versions of this record.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Departure {
     /// The year, in Beijing.

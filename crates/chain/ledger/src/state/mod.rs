@@ -14,7 +14,6 @@ mod address;
 pub mod assumptions;
 pub mod book;
 pub mod budget;
-#[doc(hidden)]
 pub mod care;
 pub mod certificate;
 pub mod challenge;
@@ -30,7 +29,6 @@ pub mod destruction;
 pub mod export;
 pub mod exposure;
 pub mod freeze;
-#[doc(hidden)]
 pub mod hosting;
 pub mod incident;
 pub mod issuer;
@@ -38,7 +36,6 @@ pub mod job;
 pub(crate) mod job_review;
 pub mod key;
 pub mod offer;
-#[doc(hidden)]
 pub mod opening_quota;
 pub mod organisation;
 pub mod parameters;
@@ -53,11 +50,9 @@ pub mod sandbox;
 pub mod settlement;
 pub mod study;
 pub mod tariff;
-#[doc(hidden)]
 pub mod term_extension;
 pub mod trail;
 pub mod validators;
-#[doc(hidden)]
 pub mod voting_period;
 
 use std::cell::RefCell;

@@ -93,7 +93,6 @@ impl Project {
     }
 
     /// PRJ-2: whether an account acts for the project.
-    #[doc(hidden)]
     pub fn includes(
         &self,
         id: AccountId,
@@ -110,7 +109,6 @@ impl Project {
 
 impl Deliveries {
     /// PRJ-7: whether this delivery has patients whose deletion is ordered.
-    #[doc(hidden)]
     pub fn has_deletion_after(&self, number: u64) -> bool {
         self.deletions.keys().any(|ordered| *ordered > number)
     }

@@ -34,7 +34,6 @@ impl Record for Register {
 pub type Permits = BTreeMap<Purpose, u32>;
 
 /// The key of a hospital's [`Permits`]. They are apart from the root, which patients may see.
-#[doc(hidden)]
 pub fn permits_key(hospital: &OrganisationId) -> Key {
     key::plain(Domain::Coverage, hospital).in_table(1)
 }

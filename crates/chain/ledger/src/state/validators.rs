@@ -198,7 +198,6 @@ refusals! {
 ///
 /// # Errors
 /// [`Missing`] if a key must be loaded first.
-#[doc(hidden)]
 pub fn seats_are_changing(snapshot: &dyn Snapshot) -> Result<bool, Missing> {
     let roster = super::latest::<Roster>(snapshot, &())?;
     let set = super::latest::<ValidatorSet>(snapshot, &())?;

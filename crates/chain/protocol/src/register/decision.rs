@@ -92,7 +92,6 @@ impl RecordedDecision {
     /// A form has only a local date, which lasts from 14 hours before its midnight UTC until 36
     /// hours after it. Within that span, the consent is later only if the form `was_recorded`
     /// already, so that the patient could see it.
-    #[doc(hidden)]
     pub fn precedes(&self, signed_ms: u64, was_recorded: bool) -> bool {
         signed_ms >= self.date_ms + 36 * HOUR_MS
             || was_recorded && signed_ms + 14 * HOUR_MS >= self.date_ms
@@ -100,7 +99,6 @@ impl RecordedDecision {
 
     /// Whether this form ends some uses of a signed permission, which it may or may not precede.
     /// [`signed_consent_stands`] decides the same for one use.
-    #[doc(hidden)]
     pub fn overrules(&self, permit: &Provision, is_earlier: bool) -> bool {
         match (permit.effect, self.kind) {
             (Effect::Deny, _) => false,
@@ -204,7 +202,6 @@ pub fn answer(decisions: &[RecordedDecision], used: &Use<'_>, study: Option<Stud
 /// Whether a signed consent permits a use in spite of the patient's forms (REG-5). It must be later
 /// than every refusal of the use, and than every narrower consent that leaves the use out.
 /// `is_earlier` says whether the decision at an index [precedes](RecordedDecision::precedes) it.
-#[doc(hidden)]
 pub fn signed_consent_stands(
     consent: &Consent,
     decisions: &[RecordedDecision],
@@ -232,7 +229,6 @@ pub fn signed_consent_stands(
 /// earlier, as indexes. `batches` has the batch of each decision.
 ///
 /// The rows of one form add up. Of two forms of the same day, the narrower counts as the later.
-#[doc(hidden)]
 pub fn narrowings(decisions: &[RecordedDecision], batches: &[u64]) -> Vec<(usize, usize)> {
     let form = |index: usize| {
         let RecordedDecision { date_ms, form, digest, .. } = &decisions[index];

@@ -4,7 +4,6 @@ mod decision;
 pub mod tree;
 
 pub use decision::{DecisionKind, RecordedDecision, answer};
-#[doc(hidden)]
 pub use decision::{narrowings, signed_consent_stands};
 use medveil_ledger::{Digest, OrganisationId};
 pub use tree::RegisterEntry;

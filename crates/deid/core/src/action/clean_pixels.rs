@@ -25,7 +25,6 @@ pub struct CleanPixels {
 /// Areas to cover in the images of one station or model.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct PixelMask {
     /// The values that an image must have, by the keyword or tag of their attribute.
     pub when: BTreeMap<String, String>,

@@ -50,7 +50,6 @@ pub struct CleanText {
 }
 
 /// How the dates in a patient's notes follow those of the tables.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShiftedDates {
     /// Those of the plan's `shift-date`.

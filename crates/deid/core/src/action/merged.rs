@@ -15,7 +15,6 @@ pub struct Merged(Vec<Mutex<Shard>>);
 
 /// The pseudonyms that one partition of a table has given.
 #[derive(BorshSerialize, BorshDeserialize)]
-#[doc(hidden)]
 pub struct Given(Vec<Shard>);
 
 #[derive(Default, BorshSerialize, BorshDeserialize)]
@@ -51,7 +50,6 @@ impl Merged {
     }
 
     /// Takes out what was noted, for the count over the whole table.
-    #[doc(hidden)]
     pub fn take(&self) -> Given {
         let take = |shard: &Mutex<Shard>| {
             std::mem::take(&mut *shard.lock().unwrap_or_else(PoisonError::into_inner))
@@ -60,7 +58,6 @@ impl Merged {
     }
 
     /// Adds the pseudonyms of another partition.
-    #[doc(hidden)]
     pub fn join(&self, part: Given) {
         for (shard, theirs) in self.0.iter().zip(part.0) {
             let mut shard = shard.lock().unwrap_or_else(PoisonError::into_inner);

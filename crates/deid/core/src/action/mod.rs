@@ -39,7 +39,6 @@ pub(crate) mod generalize;
 mod hash;
 pub(crate) mod infer;
 mod keep;
-#[doc(hidden)]
 pub mod labels;
 mod laplace;
 pub(crate) mod lookup;
@@ -64,7 +63,6 @@ pub use clean_text::ShiftedDates;
 pub use document::Document;
 pub use encrypt::Decryptor;
 pub use generalize::CLASSES;
-#[doc(hidden)]
 pub use merged::Given;
 pub use merged::Merged;
 pub use pseudonymize::{REVERSIBLE_MARK, Restorer};
@@ -101,13 +99,9 @@ pub const METHODS: &[&Method] = &[
 ];
 
 // The actions that executors choose or recognise themselves.
-#[doc(hidden)]
 pub const GENERALIZE: &Method = &generalize::METHOD;
-#[doc(hidden)]
 pub const KEEP: &Method = &keep::METHOD;
-#[doc(hidden)]
 pub const LOOKUP: &Method = &lookup::METHOD;
-#[doc(hidden)]
 pub const REDACT: &Method = &redact::METHOD;
 
 /// The action with this name.
@@ -279,13 +273,11 @@ pub trait Action: fmt::Debug + Send + Sync {
     fn parameters(&self) -> Value;
 
     /// The action that the plan writes, if this one stands in for it under a study's calendar.
-    #[doc(hidden)]
     fn replaced_by_calendar(&self) -> Option<&Value> {
         None
     }
 
     /// The study's needs, if the action carries them.
-    #[doc(hidden)]
     fn needs(&self) -> Option<&crate::needs::Needs> {
         None
     }
@@ -339,25 +331,21 @@ pub trait Action: fmt::Debug + Send + Sync {
     }
 
     /// The same action with the settings that follow from its plan, if it cleans text.
-    #[doc(hidden)]
     fn with_text_rules(&self, _rules: crate::plan::TextRules) -> Option<Box<dyn Action>> {
         None
     }
 
     /// For an action that cleans text: the same, but it shifts dates in place of hiding them.
-    #[doc(hidden)]
     fn with_shifted_dates(&self, _dates: &ShiftedDates) -> Option<Box<dyn Action>> {
         None
     }
 
     /// The same action under a plan with these rules, if they change it.
-    #[doc(hidden)]
     fn under(&self, _rules: crate::rules::Rules) -> Option<Box<dyn Action>> {
         None
     }
 
     /// The version of the rules that it selects for its plan, if it does.
-    #[doc(hidden)]
     fn rules_version(&self) -> Option<u32> {
         None
     }
@@ -391,7 +379,6 @@ pub trait Action: fmt::Debug + Send + Sync {
     }
 
     /// Its longest shift in days, if it truncates shifted dates.
-    #[doc(hidden)]
     fn truncation(&self) -> Option<i32> {
         None
     }
@@ -472,7 +459,6 @@ pub trait Transform: Send + Sync {
     /// [`Takes::Dates`] or [`Takes::Numbers`] if it refuses every other value as
     /// [`Refusal::NotADate`] or [`Refusal::NotANumber`]. A table then converts values from the
     /// spelling of their column.
-    #[doc(hidden)]
     fn takes(&self) -> Takes {
         Takes::Any
     }
@@ -484,7 +470,6 @@ pub trait Transform: Send + Sync {
     }
 
     /// The action for identifiers of anyone or anything but the record's patient, if it differs.
-    #[doc(hidden)]
     fn for_others(&self) -> Option<&dyn Transform> {
         None
     }
@@ -500,7 +485,6 @@ pub trait Transform: Send + Sync {
     }
 
     /// A hint that this thread is about to transform these few dozen values. It changes no result.
-    #[doc(hidden)]
     fn prefetch(&self, _values: &[&str]) {}
 
     /// The action as a [`Tagged`] one, if it needs a single tag for each cell. The tags of many
@@ -689,7 +673,6 @@ impl Refusal {
     }
 
     /// Whether the patient lacks a pseudonym that the run cannot make itself.
-    #[doc(hidden)]
     pub fn is_unknown_patient(self) -> bool {
         matches!(self, Refusal::Unlinked | Refusal::Unknown(lookup::UNLISTED))
     }

@@ -14,7 +14,6 @@ use crate::kind::Text;
 /// What `set` writes. Exactly one field has a value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Assignment {
     /// A fixed text.
     pub value: Option<String>,

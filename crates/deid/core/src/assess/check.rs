@@ -128,7 +128,6 @@ pub struct Evaluation {
 }
 
 /// Whether an assessment measures the model without a search.
-#[doc(hidden)]
 pub fn measured_in_one_pass(model: &Model) -> bool {
     match &model.kind {
         ModelKind::K(_) | ModelKind::MaxRisk(_) | ModelKind::AverageRisk(_) => true,
@@ -304,7 +303,6 @@ pub fn evaluate(
 }
 
 /// The level of GB/T 42460-2023 that a table reaches with this recipient.
-#[doc(hidden)]
 pub fn level(assessment: &Assessment, model: ReleaseModel, recipient: &Recipient) -> Level {
     match &assessment.after {
         _ if !assessment.identified.is_empty() => Level::Identifying,

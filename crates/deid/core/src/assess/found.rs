@@ -48,30 +48,21 @@ pub(crate) type Days = (i32, i32);
 
 /// The known record of a person who is looked for.
 #[derive(Clone, Copy, Debug, PartialEq, BorshSerialize, BorshDeserialize)]
-#[doc(hidden)]
 pub struct Target {
-    #[doc(hidden)]
     pub person: u64,
     /// The rank of the record. Of several records of a person, the one with the lowest rank is
     /// known.
-    #[doc(hidden)]
     pub rank: u64,
     /// The look of the record in the release; `None` if it is not released.
-    #[doc(hidden)]
     pub look: Option<u64>,
-    #[doc(hidden)]
     pub known: [Option<i32>; 2],
 }
 
 /// A released record, with the data that distinguish it from others with the same look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
-#[doc(hidden)]
 pub struct Sighting {
-    #[doc(hidden)]
     pub look: u64,
-    #[doc(hidden)]
     pub person: u64,
-    #[doc(hidden)]
     pub shown: [Option<Days>; 2],
 }
 
@@ -84,7 +75,6 @@ const COMPARED: usize = 1 << 28;
 
 /// Gathers records, and searches them for persons.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
-#[doc(hidden)]
 pub struct Search {
     days: [i32; 2],
     targets: FingerprintMap<Target>,
@@ -95,7 +85,6 @@ pub struct Search {
 }
 
 impl Search {
-    #[doc(hidden)]
     pub fn new(known: &Known) -> Search {
         Search::within(known, SIGHTINGS)
     }
@@ -111,7 +100,6 @@ impl Search {
         (self.target_level, self.look_level)
     }
 
-    #[doc(hidden)]
     pub fn absorb(&mut self, targets: Vec<Target>, sightings: Vec<Sighting>) {
         for target in targets.into_iter().filter(|target| under(target.person, self.target_level)) {
             let known = self.targets.entry(target.person).or_insert(target);
@@ -153,7 +141,6 @@ impl Search {
     }
 
     /// Looks for every target; `None` if there are no targets.
-    #[doc(hidden)]
     pub fn finish(mut self) -> Option<Found> {
         self.sort_and_sample();
         let mut targets: Vec<&Target> = self.targets.values().collect();

@@ -8,7 +8,6 @@ use crate::assess::{Assessment, Classes, Found, Risk};
 impl Assessment {
     /// Sets every risk to 100 % if direct identifiers are released. The statistics of the classes
     /// stay as they were measured.
-    #[doc(hidden)]
     pub fn with_identified_risk(mut self) -> Assessment {
         if self.identified.is_empty() || self.released == 0 {
             return self;

@@ -72,15 +72,12 @@ mod waiting;
 
 pub use assessment::Assessment;
 pub use check::{Breach, Evaluation, check, evaluate};
-#[doc(hidden)]
 pub use check::{level, measured_in_one_pass};
 pub use followed::Followed;
 use followed::Levels;
 pub use found::{Found, Known};
-#[doc(hidden)]
 pub use found::{Search, Sighting, Target};
 pub use joined::{Earlier, EarlierRelease, Join, Joined, required_class};
-#[doc(hidden)]
 pub use measurement::{
     Accuracy, Analysis, Grade, Knowledge, LinkedFigure, Measurement, PatientCount, Unconfirmed,
 };
@@ -89,22 +86,18 @@ pub(crate) use medveil_anonymity::fingerprint::{self, SEED, both, push, spread};
 pub(crate) use medveil_anonymity::groups::Groups;
 pub(crate) use medveil_anonymity::tally::{self, FingerprintMap, Tally, under};
 pub(crate) use medveil_anonymity::threshold::cell_size;
-#[doc(hidden)]
 pub use overall::Basis;
 pub use overall::OverallRisk;
 pub use population::{Census, InPopulation};
-#[doc(hidden)]
 pub use recipient::{Context, Rating};
 pub use recipient::{Recipient, RecipientError};
 pub use risk::{AtRisk, Bucket, Diverse, Risk};
 use sample::{Choice, Row, Sample};
 use sensitive::{Meanings, Records, Sensitive};
-#[doc(hidden)]
 pub use share::Share;
 pub use threshold::{BENCHMARKS, Benchmark, Level, convention};
 pub use utility::{ColumnUtility, Correlation, Numeric, Treatment, Utility};
 pub use views::Views;
-#[doc(hidden)]
 pub use waiting::WaitingClasses;
 
 /// The specification of an assessment.
@@ -187,25 +180,21 @@ impl Spec {
 const FEWEST_PATIENTS: usize = 128;
 
 /// The text of a suppressed value, as in ARX.
-#[doc(hidden)]
 pub const SUPPRESSED: &str = "*";
 
 /// The fingerprint of a patient, from the text that [identifies](crate::cell::identity) him.
-#[doc(hidden)]
 #[inline]
 pub fn person(identity: &str) -> u64 {
     push(SEED, identity)
 }
 
 /// The class of a record, by its quasi-identifiers.
-#[doc(hidden)]
 pub fn class_of<'a>(cells: impl Iterator<Item = &'a str>) -> u64 {
     cells.fold(SEED, |state, cell| push(state, &text(cell)))
 }
 
 /// The class of each record by the cells of some columns. Cells that a reader takes for the same
 /// are equal.
-#[doc(hidden)]
 pub fn classes<'a, C: Iterator<Item = &'a str>>(
     records: usize,
     columns: impl Iterator<Item = C>,
@@ -225,7 +214,6 @@ pub fn classes<'a, C: Iterator<Item = &'a str>>(
 }
 
 /// The fingerprint of a record without a patient.
-#[doc(hidden)]
 pub const NOBODY: u64 = fingerprint::EMPTY;
 
 /// The data that one thread gathers from one block of records.
@@ -380,7 +368,6 @@ impl Part {
     }
 
     /// States the order of day and month in each column, for the search by shifted dates.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_date_orders(mut self, orders: &[Order]) -> Self {
         if let Some(seen) = &mut self.seen {
@@ -430,7 +417,6 @@ impl Part {
     /// Adds a record whose [patient](person) and [classes](classes) are known. The classes are
     /// those before and after the plan.
     #[inline]
-    #[doc(hidden)]
     pub fn row_of_classes<'a>(
         &mut self,
         patient: u64,
@@ -636,7 +622,6 @@ impl Assessor {
     }
 
     /// Measures utility as a run under these rules does.
-    #[doc(hidden)]
     #[must_use]
     pub fn under(self, rules: Rules) -> Assessor {
         Assessor { compares_pairs: rules.keeps_values_true, ..self }

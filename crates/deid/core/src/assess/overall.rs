@@ -14,7 +14,6 @@ use crate::plan::ReleaseModel;
 
 /// The figures of Annex D for one table or join.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct OverallRisk {
     /// The share of classes above the release model's limit; `None` if only known to exceed 0.
     pub ra: Option<f64>,
@@ -26,14 +25,12 @@ pub struct OverallRisk {
     pub context: f64,
     /// The overall risk.
     pub r: f64,
-    #[doc(hidden)]
     pub basis: Basis,
 }
 
 /// How the figures were obtained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[doc(hidden)]
 pub enum Basis {
     Exact,
     /// From a sample of classes, which may miss the smallest one.
@@ -44,7 +41,6 @@ pub enum Basis {
 
 impl OverallRisk {
     /// Level 3 requires an overall risk below this threshold (D.1.5).
-    #[doc(hidden)]
     pub const THRESHOLD: f64 = 0.05;
 
     /// The overall risk of a table.
@@ -57,7 +53,6 @@ impl OverallRisk {
         Self::combine(risks, basis, model, recipient)
     }
 
-    #[doc(hidden)]
     pub fn from_join(joined: &Joined, model: ReleaseModel, recipient: &Recipient) -> Self {
         let ra = (joined.min_class >= convention(model).cell_size).then_some(0.0);
         let highest = 1.0 / joined.min_class.max(1) as f64;
@@ -65,7 +60,6 @@ impl OverallRisk {
     }
 
     /// The overall risk of a whole release. The best match of each search stands for a class.
-    #[doc(hidden)]
     pub fn from_grade(grade: &Grade, model: ReleaseModel, recipient: &Recipient) -> Self {
         let basis = if grade.complete { Basis::Exact } else { Basis::Sample };
         Self::combine((Some(grade.exposed), grade.highest, grade.guess), basis, model, recipient)
@@ -87,7 +81,6 @@ impl OverallRisk {
     }
 
     /// The level of data without direct identifiers.
-    #[doc(hidden)]
     pub fn level(&self) -> Level {
         // Rounding must not take a risk that equals the threshold below it.
         if self.basis != Basis::Sample && self.r < Self::THRESHOLD - 1e-12 {
@@ -100,7 +93,6 @@ impl OverallRisk {
 
 impl Basis {
     /// The sign between the name of a figure and its value.
-    #[doc(hidden)]
     pub fn sign(self) -> char {
         match self {
             Basis::Exact => '=',

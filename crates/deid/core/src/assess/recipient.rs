@@ -19,22 +19,17 @@ use crate::plan::ReleaseModel;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Recipient {
     /// The strength of the recipient's privacy and security controls.
-    #[doc(hidden)]
     pub controls: Option<Rating>,
     /// The recipient's motive and means to re-identify.
-    #[doc(hidden)]
     pub motive: Option<Rating>,
     /// The share of the population that is in the data.
-    #[doc(hidden)]
     pub prevalence: Option<f64>,
     /// The probability of a data breach at the recipient.
-    #[doc(hidden)]
     pub breach: Option<f64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[doc(hidden)]
 pub enum Rating {
     Low,
     Medium,
@@ -43,13 +38,9 @@ pub enum Rating {
 
 /// The probability of an attack (GB/T 42460-2023, D.1.4).
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-#[doc(hidden)]
 pub struct Context {
-    #[doc(hidden)]
     pub deliberate: f64,
-    #[doc(hidden)]
     pub recognition: f64,
-    #[doc(hidden)]
     pub breach: f64,
     /// pr(context): the largest of the three, or 1 for a public release.
     pub(crate) probability: f64,
@@ -69,7 +60,6 @@ pub struct Context {
 pub struct RecipientError(String);
 
 impl Recipient {
-    #[doc(hidden)]
     pub fn context(&self, model: ReleaseModel) -> Context {
         let controls = self.controls.unwrap_or(Rating::Low) as usize;
         let deliberate = DELIBERATE[controls][self.motive.unwrap_or(Rating::High) as usize];
@@ -83,7 +73,6 @@ impl Recipient {
     }
 
     /// Whether the worst case stands in for a missing fact.
-    #[doc(hidden)]
     pub fn is_incomplete(&self) -> bool {
         self.controls.is_none() || self.motive.is_none() || self.prevalence.is_none()
     }
@@ -119,7 +108,6 @@ impl FromStr for Recipient {
 }
 
 impl Rating {
-    #[doc(hidden)]
     pub fn title(self) -> Text {
         match self {
             Rating::Low => Text { en: "low", zh: "低" },

@@ -12,7 +12,6 @@ use super::{Assessor, Count, Side};
 
 /// The counts of a partition. Their size is bounded, like that of an assessor.
 #[derive(BorshSerialize, BorshDeserialize)]
-#[doc(hidden)]
 pub struct Share {
     records: u64,
     released: u64,
@@ -26,7 +25,6 @@ pub struct Share {
 
 impl Assessor {
     /// The counts so far, for the assessor of the whole table.
-    #[doc(hidden)]
     pub fn into_share(mut self) -> Share {
         for side in [&mut self.before, &mut self.after] {
             side.sensitive.flush();
@@ -42,7 +40,6 @@ impl Assessor {
     }
 
     /// Adds the share of an assessor with the same specification. Shares must come in source order.
-    #[doc(hidden)]
     pub fn join(&mut self, share: Share) {
         self.records += share.records;
         self.released += share.released;

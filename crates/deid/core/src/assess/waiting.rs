@@ -10,7 +10,6 @@ use medveil_scratch::{SpillStore, StoredBytes};
 use super::{Assessment, Assessor, Count, Part};
 
 /// The entries that were taken from the parts of one table.
-#[doc(hidden)]
 pub struct WaitingClasses {
     store: SpillStore,
     /// Before and after the plan.

@@ -89,14 +89,12 @@ pub struct RawRow<'a> {
 impl RawRow<'_> {
     /// The place of neighbouring fields, with the delimiters between them.
     #[inline]
-    #[doc(hidden)]
     pub fn fields(&self, first: usize, last: usize) -> Range<usize> {
         self.bounds[first].wrapping_add(1) as usize..self.bounds[last + 1] as usize
     }
 
     /// The place of the line end.
     #[inline]
-    #[doc(hidden)]
     pub fn line_end(&self) -> Range<usize> {
         self.bounds[self.bounds.len() - 1] as usize..self.end
     }
@@ -115,7 +113,6 @@ impl<'a> Block<'a> {
 
     /// Like [`parse`](Block::parse), for a caller that reads only the first `front` columns. The
     /// columns after them may stay uncut.
-    #[doc(hidden)]
     pub fn parse_front(
         raw: &'a RawBlock,
         dialect: &Dialect,
@@ -225,7 +222,6 @@ impl<'a> Block<'a> {
 
     /// The places of the raw fields of a record.
     #[inline]
-    #[doc(hidden)]
     pub fn raw_row(&self, record: usize) -> RawRow<'_> {
         let (bytes, fields) = self.as_it_stands();
         let width = fields.columns + 1;
@@ -261,7 +257,6 @@ impl<'a> Block<'a> {
     }
 
     /// The answer of [`repeats`](Block::repeats) for each field of a column.
-    #[doc(hidden)]
     pub fn repeated(&self, column: usize) -> Vec<bool> {
         let (raw, fields) = self.as_it_stands();
         let mut before: Option<&[u8]> = None;
@@ -294,7 +289,6 @@ impl<'a> Block<'a> {
 
     /// The texts of a column.
     #[inline]
-    #[doc(hidden)]
     pub fn column(&self, column: usize) -> impl Iterator<Item = &str> {
         self.cells(0..self.records(), column)
     }
@@ -319,7 +313,6 @@ impl<'a> Block<'a> {
     /// The bytes of the texts of a column in these records. That spares a look at where characters
     /// begin.
     #[inline]
-    #[doc(hidden)]
     pub fn cell_bytes(&self, records: Range<usize>, column: usize) -> impl Iterator<Item = &[u8]> {
         let (text, quoted, first) = (self.text.as_bytes(), self.fields.quoted, records.start);
         self.fields.column(records, column).enumerate().map(move |(record, place)| {

@@ -7,7 +7,6 @@ use memchr::{memchr, memchr_iter, memrchr};
 use super::dialect::Dialect;
 use crate::error::{TableError, Trouble};
 
-#[doc(hidden)]
 pub const QUOTE: u8 = b'"';
 
 /// Raw bytes of whole records, in source order.
@@ -94,25 +93,21 @@ impl<R: Read> Blocks<R> {
     /// Reads the records that follow a heading. `head` was already read and begins with them. At
     /// least the last `tail` bytes of the file come in one block, wherever the other blocks are
     /// cut.
-    #[doc(hidden)]
     pub fn below_heading(self, head: Vec<u8>, first_record: u64, offset: u64, tail: usize) -> Self {
         Blocks { carry: head, next_record: first_record, offset, tail, ..self }
     }
 
     /// Reads the input by `read`, which need not clear the buffer first.
-    #[doc(hidden)]
     pub fn read_by(self, read: ReadAtMost<R>) -> Self {
         Blocks { read, ..self }
     }
 
     /// Sets the size of the next blocks.
-    #[doc(hidden)]
     pub fn set_block_size(&mut self, block_size: usize) {
         self.block_size = block_size;
     }
 
     /// Whether the last block that was read ends the file.
-    #[doc(hidden)]
     pub fn has_ended(&self) -> bool {
         self.done
     }

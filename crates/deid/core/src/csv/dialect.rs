@@ -72,7 +72,6 @@ pub struct Hints {
 
 impl Hints {
     /// Adds the plan's statements about the data where the user makes none.
-    #[doc(hidden)]
     pub fn with(self, plan: &Plan) -> Hints {
         let dates = match self.dates {
             Order::Undeclared => plan.head.date_order.unwrap_or_default(),
@@ -86,7 +85,6 @@ const CANDIDATES: [u8; 4] = [b',', b';', b'\t', b'|'];
 
 impl Dialect {
     /// The dialect in which this product writes UTF-8.
-    #[doc(hidden)]
     pub fn plain(delimiter: u8, header: bool) -> Dialect {
         Dialect {
             encoding: Encoding::Utf8,
@@ -117,7 +115,6 @@ impl Dialect {
     }
 
     /// Detects the dialect from the first bytes of text in UTF-8 or GB 18030.
-    #[doc(hidden)]
     pub fn of_text(
         head: &[u8],
         whole: bool,

@@ -58,7 +58,6 @@ impl Encoding {
 
     /// Detects the encoding from the first bytes of a file. `whole` says that `head` is the whole
     /// file.
-    #[doc(hidden)]
     pub fn detect(head: &[u8], whole: bool) -> Result<Encoding, TableError> {
         if let Some(utf16) = utf16(head) {
             return Ok(Encoding::Other(utf16));
@@ -107,7 +106,6 @@ fn damaged_gb18030(text: &[u8]) -> Option<u64> {
     (text.len() >= ENOUGH && fault(&after[next..]).is_none()).then_some(at.saturating_sub(1) as u64)
 }
 
-#[doc(hidden)]
 pub const UTF8_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// Detects UTF-16 by its byte-order mark or by its zero bytes. At least the delimiters and line
@@ -296,7 +294,6 @@ pub struct TextReader<R> {
 
 impl<R: Read> TextReader<R> {
     /// Reads `head`, which was already read from `input`, and then `input`.
-    #[doc(hidden)]
     pub fn new(input: R, head: Vec<u8>, encoding: Encoding) -> TextReader<R> {
         let (decoder, raw, text) = match encoding {
             Encoding::Other(other) => {
@@ -318,7 +315,6 @@ impl<R: Read> TextReader<R> {
     }
 
     /// From here on, carriage returns become line feeds.
-    #[doc(hidden)]
     pub fn replace_returns(&mut self) {
         self.returns = true;
     }
@@ -326,7 +322,6 @@ impl<R: Read> TextReader<R> {
     /// Appends up to `most` bytes to `buffer`, and returns how many it appended. Text that needs no
     /// decoding comes directly from the input, which may be able to fill memory that was not
     /// cleared.
-    #[doc(hidden)]
     pub fn read_at_most(&mut self, buffer: &mut Vec<u8>, most: usize) -> io::Result<usize> {
         if self.decoder.is_some() || self.returns {
             return self.take(most as u64).read_to_end(buffer);

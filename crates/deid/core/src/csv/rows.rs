@@ -13,33 +13,27 @@ use crate::csv::blocks::{QUOTE, closing_quote};
 /// A row. It has no `Debug`, because it is patient data.
 pub struct Row {
     /// The texts of its cells, without quotes and surrounding spaces.
-    #[doc(hidden)]
     pub cells: Vec<String>,
     /// Its place in the text, with the line end.
-    #[doc(hidden)]
     pub place: Range<usize>,
 }
 
 impl Row {
-    #[doc(hidden)]
     pub fn is_blank(&self) -> bool {
         self.filled() == 0
     }
 
     /// The number of cells that are not empty.
-    #[doc(hidden)]
     pub fn filled(&self) -> usize {
         self.cells.iter().filter(|cell| !cell.is_empty()).count()
     }
 
     /// The number of columns up to the last cell that is not empty.
-    #[doc(hidden)]
     pub fn width(&self) -> usize {
         self.cells.iter().rposition(|cell| !cell.is_empty()).map_or(0, |last| last + 1)
     }
 
     /// The text of a cell. It is empty if the row has no such cell.
-    #[doc(hidden)]
     pub fn cell(&self, column: usize) -> &str {
         self.cells.get(column).map_or("", String::as_str)
     }

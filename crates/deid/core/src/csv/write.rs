@@ -32,7 +32,6 @@ pub fn write_field(text: &str, dialect: &Dialect, alone: bool, out: &mut Vec<u8>
 ///
 /// Signed numbers and results such as `++`, `-ve` or `-2 mmol/L` call nothing, and stay. So does
 /// `="007"`, by which exports keep their zeros.
-#[doc(hidden)]
 pub fn neutralised(text: &str) -> Option<String> {
     let trimmed = text.trim_start();
     let rest = trimmed.strip_prefix(['=', '+', '-', '@'])?;

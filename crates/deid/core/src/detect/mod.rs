@@ -5,7 +5,6 @@ mod draft;
 
 pub use draft::{draft_extract_plan, draft_plan};
 pub use medveil_detect::*;
-#[doc(hidden)]
 pub use medveil_notes::without_age_thresholds;
 
 /// Gives a finding the kind that the schema has settled. The detector's kind becomes the first

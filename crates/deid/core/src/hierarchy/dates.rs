@@ -277,7 +277,6 @@ fn first_day(year: i32, month: u8) -> i32 {
 
 /// The first and the last day of a date, or of a period in the form of these labels, and the time
 /// of day after it.
-#[doc(hidden)]
 pub fn days_of(text: &str) -> Option<((i32, i32), &str)> {
     let text = text.trim();
     let time = Date::parse(text).map_or("", |parsed| parsed.time);
@@ -285,7 +284,6 @@ pub fn days_of(text: &str) -> Option<((i32, i32), &str)> {
 }
 
 /// Like [`days_of`]. Given the `order` of a column, it also reads dates such as `03/04/24`.
-#[doc(hidden)]
 pub fn days_in(text: &str, order: Option<Order>) -> Option<((i32, i32), Cow<'_, str>)> {
     /// The latest year that two digits mean.
     const NEWEST: i32 = 2049;

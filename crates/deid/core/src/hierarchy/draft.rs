@@ -37,7 +37,6 @@ pub fn draft_at(kind: Option<Kind>, values: &[&str], day: Date) -> HierarchySpec
 }
 
 /// Like [`draft_at`]. `03/04/2024` is read in the `declared` order, or else like the other values.
-#[doc(hidden)]
 pub fn draft_in_order(
     kind: Option<Kind>,
     values: &[&str],
@@ -56,7 +55,6 @@ fn pruned((mut spec, hierarchy): (HierarchySpec, Option<Hierarchy>)) -> Hierarch
 }
 
 /// The draft with the levels that merge no labels, and its hierarchy if one was built.
-#[doc(hidden)]
 pub fn draft_all_levels(
     kind: Option<Kind>,
     values: &[&str],
@@ -86,7 +84,6 @@ fn best_fit(
 
 /// Whether a label is above a value in the `given` hierarchy, or else in a draft for some column
 /// with that value.
-#[doc(hidden)]
 pub fn is_ancestor(
     given: Option<&HierarchySpec>,
     kind: Option<Kind>,

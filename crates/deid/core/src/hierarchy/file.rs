@@ -302,7 +302,6 @@ pub fn write(hierarchy: &Hierarchy, out: &mut dyn Write) -> std::io::Result<()> 
 ///
 /// # Errors
 /// Those of `out`.
-#[doc(hidden)]
 pub fn write_for_review(hierarchy: &Hierarchy, out: &mut dyn Write) -> std::io::Result<()> {
     write_labels(hierarchy, neutralised, out)
 }

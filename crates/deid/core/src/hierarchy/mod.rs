@@ -29,10 +29,8 @@ pub mod prefix;
 mod spec;
 
 pub use builder::{BuildError, ROOT, Reason};
-#[doc(hidden)]
 pub use dates::{days_in, days_of};
 pub use draft::{draft, draft_at};
-#[doc(hidden)]
 pub use draft::{draft_all_levels, draft_in_order, is_ancestor};
 pub use medveil_anonymity::hierarchy::{Hierarchy, HierarchyError};
 use spec::OTHER;

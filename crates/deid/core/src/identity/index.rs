@@ -34,7 +34,6 @@ pub(super) struct Entry {
 
 /// A place that holds patients' numbers without an issuer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum NumberColumn {
     /// The column that names the patient of each row, with its kind.
     Subject(Option<Kind>),

@@ -25,7 +25,6 @@ pub struct Linker {
 
 /// What the steward should know about the identities of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Findings {
     /// Patients outside the roster whose records are filed under several numbers or issuers.
     pub linked: u64,
@@ -52,7 +51,6 @@ impl Linker {
     }
 
     /// Chooses canonical ids as the study's earlier releases did.
-    #[doc(hidden)]
     #[must_use]
     pub fn following(self, precedent: Precedent) -> Linker {
         Linker { precedent, ..self }

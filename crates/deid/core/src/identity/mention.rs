@@ -12,7 +12,6 @@ use crate::kind::Kind;
 /// The format in which an identifier occurs. Earlier ones are preferred as canonical ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Origin {
     /// CSV or Parquet.
     Table,
@@ -144,7 +143,6 @@ impl Mention {
     }
 
     /// A mention for look-ups in an index, which need the demographics of placeholders only.
-    #[doc(hidden)]
     pub fn for_lookup(
         identifiers: Vec<Identifier>,
         demographics: impl FnOnce() -> Demographics,

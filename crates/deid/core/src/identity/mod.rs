@@ -30,7 +30,6 @@ pub use crosswalk::Crosswalk;
 pub use index::{NumberColumn, PatientIndex};
 pub use linker::{Findings, Linker};
 pub use mention::{Demographics, Identifier, Mention, Origin};
-#[doc(hidden)]
 pub use precedent::Precedent;
 pub(crate) use roster::Enrolment;
 pub use roster::{Roster, RosterError};

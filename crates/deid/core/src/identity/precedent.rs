@@ -8,7 +8,6 @@ use super::Origin;
 /// receipt states it, unless it is the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Precedent {
     /// Whether every number stands for itself, as in Medveil 0.2.
     pub unlinked: bool,

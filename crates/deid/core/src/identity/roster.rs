@@ -41,7 +41,6 @@ pub(crate) enum Enrolment<'a> {
 
 /// The reasons why a table of patients is unusable. They contain none of its values.
 #[derive(Debug, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum RosterError {
     /// The file cannot be read.
     #[error(transparent)]

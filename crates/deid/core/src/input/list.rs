@@ -34,7 +34,6 @@ thread_local! {
 impl List {
     /// Runs `work`, and returns the workbooks that it read as lists on this thread. The results of
     /// released readers, such as a hierarchy, have no room for what they skip.
-    #[doc(hidden)]
     pub fn collect_workbooks<T>(work: impl FnOnce() -> T) -> (T, Vec<ReadWorkbook>) {
         let outer = WORKBOOKS.replace(Some(Vec::new()));
         let result = work();
@@ -53,7 +52,6 @@ impl List {
     ///
     /// # Errors
     /// The same.
-    #[doc(hidden)]
     pub fn from_bytes(bytes: &[u8], limit: u64) -> io::Result<List> {
         List::single(Path::new(""), &read_bytes(bytes, limit)?, limit)
     }

@@ -64,12 +64,10 @@ impl KnownList {
     }
 
     /// The size limit of a list's text.
-    #[doc(hidden)]
     pub const MAX_BYTES: u64 = MOST_MIB << 20;
 
     /// Reads text that was extracted from `path`: a table if it has a `delimiter`, or else lines.
     /// `report` holds the notes on the extraction.
-    #[doc(hidden)]
     pub fn from_extracted(
         path: &Path,
         text: impl io::Read,
@@ -145,7 +143,6 @@ impl KnownList {
     }
 
     /// The columns that [`KnownList::open`] used, and the rows that it did not understand.
-    #[doc(hidden)]
     pub fn report(&self) -> &ReadReport {
         &self.report
     }

@@ -10,7 +10,6 @@ use crate::study::Suite;
 
 /// Consecutive leaves of a tree.
 #[derive(BorshSerialize, BorshDeserialize)]
-#[doc(hidden)]
 pub struct Stretch {
     start: u64,
     /// The height and the root of each subtree.
@@ -18,7 +17,6 @@ pub struct Stretch {
 }
 
 /// Makes a [`Stretch`] from its leaves.
-#[doc(hidden)]
 pub struct Cutter {
     stretch: Stretch,
     /// The subtree that is being filled, and the place of its first leaf.
@@ -30,7 +28,6 @@ pub struct Cutter {
 
 impl Cutter {
     /// For the leaves at these `places` in a tree of `total` leaves.
-    #[doc(hidden)]
     pub fn new(suite: Suite, places: std::ops::Range<u64>, total: u64) -> Cutter {
         let stretch = Stretch { start: places.start, subtrees: Vec::new() };
         let (open, highest) = (Builder::new(suite), level_of(total));
@@ -38,7 +35,6 @@ impl Cutter {
     }
 
     /// Appends leaves.
-    #[doc(hidden)]
     pub fn extend(&mut self, mut leaves: &[Hash]) {
         while !leaves.is_empty() {
             let fits = self.end.saturating_sub(self.at).max(1).ilog2();
@@ -55,7 +51,6 @@ impl Cutter {
         }
     }
 
-    #[doc(hidden)]
     pub fn finish(self) -> Stretch {
         self.stretch
     }
@@ -63,7 +58,6 @@ impl Cutter {
 
 impl Builder {
     /// An empty tree that will have `total` leaves, and takes them in stretches.
-    #[doc(hidden)]
     pub fn of_stretches(suite: Suite, total: u64) -> Builder {
         let mut tree = Builder::new(suite);
         tree.checkpoints.level = level_of(total);
@@ -72,7 +66,6 @@ impl Builder {
 
     /// Appends a stretch, if it is the next one.
     #[must_use]
-    #[doc(hidden)]
     pub fn join(&mut self, stretch: Stretch) -> bool {
         let follows = stretch.start == self.count;
         if follows {

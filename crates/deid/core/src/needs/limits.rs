@@ -105,7 +105,6 @@ impl Obstacle {
     }
 }
 
-#[doc(hidden)]
 impl Plan {
     /// The calendars that a study may ask of a plan without needs, the coarsest first.
     pub fn calendars(&self) -> Vec<Calendar> {

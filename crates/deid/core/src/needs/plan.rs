@@ -8,7 +8,6 @@ use crate::kind::Kind;
 use crate::plan::{Plan, PlanError, Privacy};
 use crate::rules::{NEWEST, Rules};
 
-#[doc(hidden)]
 impl Plan {
     /// The study's needs, including the names of `privacy.need`.
     pub fn needs(&self) -> Needs {

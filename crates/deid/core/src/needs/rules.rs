@@ -15,7 +15,6 @@ use crate::rules::Rules;
 
 impl Rule {
     /// The needed name from which the rule was derived, if it was.
-    #[doc(hidden)]
     pub fn need(&self) -> Option<&str> {
         self.source.as_deref()?.strip_prefix(SOURCE)
     }

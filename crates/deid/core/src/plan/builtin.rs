@@ -28,14 +28,12 @@ impl Builtin {
     }
 
     /// The digest of the plan. Only the first call reads it.
-    #[doc(hidden)]
     pub fn digest(&self) -> [u8; 32] {
         let version = VERSIONS.iter().find(|version| version.text == self.text);
         version.map_or_else(|| self.plan().digest(), |version| version.digests()[0])
     }
 
     /// Whether this is its digest, with or without the demand for a confirmed source dictionary.
-    #[doc(hidden)]
     pub fn has_digest(&self, digest: &[u8; 32]) -> bool {
         VERSIONS.iter().any(|it| it.text == self.text && it.digests().contains(digest))
     }
@@ -101,7 +99,6 @@ pub fn of_digest(digest: &[u8; 32]) -> Option<Plan> {
 }
 
 /// The built-in plan of which this is the digest, or that of an earlier version.
-#[doc(hidden)]
 pub fn in_any_version(digest: &[u8; 32]) -> Option<&'static Builtin> {
     let version = VERSIONS.iter().find(|version| version.digests().contains(digest))?;
     all().find(|builtin| version.text.contains(&format!("\nname = \"{}\"\n", builtin.name)))

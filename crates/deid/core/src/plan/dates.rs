@@ -6,7 +6,6 @@ use crate::assess::Knowledge;
 use crate::kind::Kind;
 use crate::rules::Rules;
 
-#[doc(hidden)]
 impl Plan {
     /// Whether the stated risk holds only while the shifts are secret. Dates that would give them
     /// away are then removed. Any other plan shifts every date, and is graded as if the recipient

@@ -52,7 +52,6 @@ mod images;
 pub mod microsoft;
 mod notes;
 mod parse;
-#[doc(hidden)]
 pub mod recoded;
 mod recoding;
 pub mod schema;
@@ -65,9 +64,7 @@ pub(crate) use medveil_anonymity::suggest;
 pub use notes::{Notes, PathPart};
 pub use parse::PlanError;
 pub(crate) use parse::unknown_field_help;
-#[doc(hidden)]
 pub use recoding::LOCAL;
-#[doc(hidden)]
 pub use text_rules::TextRules;
 
 /// A plan (see the [module](self)).
@@ -180,7 +177,6 @@ pub struct Rule {
 }
 
 impl Rule {
-    #[doc(hidden)]
     pub fn infers(&self) -> bool {
         self.action.method().name == action::infer::METHOD.name
     }
@@ -455,7 +451,6 @@ impl Plan {
     }
 
     /// The rule that keeps a column of study content, if there is one.
-    #[doc(hidden)]
     pub fn content_rule(&self, name: &str) -> Option<usize> {
         let matches = |rule: &Rule| rule.infers() && rule.matcher.matches_column(name, None);
         let rule = self.rules.iter().position(matches)?;
@@ -470,13 +465,11 @@ impl Plan {
 
     /// Whether the plan refuses a draft. A contract demands a confirmed source dictionary by naming
     /// such a plan.
-    #[doc(hidden)]
     pub fn requires_confirmed(&self) -> bool {
         self.rules.iter().any(|rule| rule.infers() && rule.action.parameters()["confirmed"] == true)
     }
 
     /// The plan with or without that demand. It is unchanged if its rules know no drafts.
-    #[doc(hidden)]
     #[must_use]
     pub fn requiring_confirmed(mut self, is_required: bool) -> Plan {
         for rule in self.rules.iter_mut().filter(|rule| rule.infers()) {
@@ -488,7 +481,6 @@ impl Plan {
     }
 
     /// The age that dates must not imply, if the plan pools the oldest in ages and in dates alike.
-    #[doc(hidden)]
     pub fn top_implied_age(&self) -> Option<f64> {
         let top = |kind| self.rules[self.rule_for_column("", Some(kind))?].action.top();
         top(Kind::EventDate)
@@ -572,7 +564,6 @@ impl Plan {
     }
 
     /// Whether a rule has the action `lookup`.
-    #[doc(hidden)]
     pub fn looks_up(&self) -> bool {
         self.rules.iter().any(|rule| rule.action.method().name == action::lookup::METHOD.name)
     }

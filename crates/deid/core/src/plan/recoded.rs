@@ -11,7 +11,6 @@ use crate::kind::Kind;
 use crate::needs::{PlaceLevel, Precision};
 use crate::rules::Rules;
 
-#[doc(hidden)]
 impl Rule {
     /// Whether it applies only to variables that the study needs.
     pub fn is_conditional(&self) -> bool {
@@ -22,7 +21,6 @@ impl Rule {
     }
 }
 
-#[doc(hidden)]
 impl Plan {
     /// Whether a rule that matches a variable leaves it to the later rules.
     pub fn skips(&self, rule: &Rule, table: &str, name: &str, kind: Option<Kind>) -> bool {

@@ -16,7 +16,6 @@ use crate::hierarchy::HierarchySpec;
 use crate::kind::Kind;
 
 /// The metric of local recoding, in plans and receipts.
-#[doc(hidden)]
 pub const LOCAL: &str = "local";
 
 /// `[privacy]` as plans write it.
@@ -137,13 +136,11 @@ impl Privacy {
         self.weights.iter().filter(|(_, weight)| weight.is_infinite()).map(|(name, _)| &**name)
     }
 
-    #[doc(hidden)]
     pub fn needs(&self, column: &str, kind: Option<Kind>) -> bool {
         self.need().any(|name| same_header(name, column) || kind.map(Kind::name) == Some(name))
     }
 
     /// The same requirements, without the needed columns that the study has waived.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_study(&self, study: &crate::study::Study) -> Privacy {
         let mut privacy = self.clone();
@@ -154,7 +151,6 @@ impl Privacy {
     }
 
     /// The weight of a column, whether or not it is needed.
-    #[doc(hidden)]
     pub fn stated_weight(&self, column: &str, kind: Option<Kind>) -> f64 {
         Some(self.weight(column, kind)).filter(|weight| *weight <= MAX_WEIGHT).unwrap_or(1.0)
     }
@@ -162,7 +158,6 @@ impl Privacy {
 
 impl Plan {
     /// Whether the visits of all formats are recoded, with their stays and lists of diagnoses.
-    #[doc(hidden)]
     pub fn recodes_all_visits(&self) -> bool {
         self.recodes_locally()
             && crate::rules::Rules::of_plan(self).follows_dictionary

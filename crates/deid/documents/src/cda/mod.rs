@@ -36,7 +36,6 @@ pub struct Cda<'a> {
 }
 
 /// A non-empty value of a document.
-#[non_exhaustive]
 pub struct Field<'a> {
     /// The text.
     pub value: &'a str,
@@ -51,19 +50,15 @@ pub struct Field<'a> {
     /// Its index in [`ATTRIBUTES`], if it is the first value of that attribute.
     pub attribute: Option<usize>,
     /// Whether it is the result of an observation that asks for a demographic.
-    #[doc(hidden)]
     pub is_answer: bool,
     /// Whether it is the time at which a summary was generated from the record.
-    #[doc(hidden)]
     pub is_export_stamp: bool,
     /// Whether it is the time of the visit in which the document was written.
-    #[doc(hidden)]
     pub is_of_encounter: bool,
 }
 
 /// What a document says about people.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct People {
     /// The patient's numbers, those that last longest first.
     pub numbers: Vec<(Kind, String)>,
@@ -108,7 +103,6 @@ impl<'a> Cda<'a> {
     }
 
     /// Chooses the version of the readers.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_reading(self, reading: Reading) -> Cda<'a> {
         Cda { reading, ..self }
@@ -122,7 +116,6 @@ impl<'a> Cda<'a> {
 
     /// The body as plain text, for a document that is attached to another. Only the header tells
     /// whom it names, so these people are already replaced by tags. Dates are left to the caller.
-    #[doc(hidden)]
     pub fn to_cleaned_text(&self) -> Extracted {
         let (body, people) = (text::extract(self.document.root_element()), self.people());
         let known = Known::new(people.everybody.iter().map(|(kind, value)| (*kind, &**value)));

@@ -10,7 +10,6 @@ use super::values::filled;
 impl Cda<'_> {
     /// The document without the entries whose clinical codes are all omitted. Without
     /// `keeps_narrative`, the text of its sections goes too, whose rows repeat the entries.
-    #[doc(hidden)]
     pub fn pruned(&self, is_omitted: &dyn Fn(Kind, &str) -> bool, keeps_narrative: bool) -> String {
         let (text, mut out, mut copied) = (self.document.input_text(), String::new(), 0);
         for node in self.document.descendants() {

@@ -16,7 +16,6 @@ type Values<'a> = Vec<(usize, &'a [u8])>;
 
 impl Executor {
     /// Sets what compares the values of all later records before and after their labels.
-    #[doc(hidden)]
     pub fn set_amendments(&mut self, amendments: Arc<Amendments>) {
         self.amendments = Some(amendments);
     }

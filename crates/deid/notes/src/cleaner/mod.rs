@@ -95,7 +95,6 @@ impl<'a> Cleaner<'a> {
 
     /// Adds the corrections of rules 4: cells with their headings, signatures, beds and wrapped
     /// lines are read, and more medicine stays. Released plans must do without them.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_corrections(self, is_corrected: bool) -> Self {
         Cleaner { is_corrected, ..self }
@@ -103,21 +102,18 @@ impl<'a> Cleaner<'a> {
 
     /// Adds the rules for short and lunar dates, festivals, villages and the short names of
     /// organisations, and reads through traditional characters and the spaces of OCR.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_informal_forms(self, finds_informal_forms: bool) -> Self {
         Cleaner { finds_informal_forms, ..self }
     }
 
     /// Finds geographic coordinates too, as addresses.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_coordinates(self, finds_coordinates: bool) -> Self {
         Cleaner { finds_coordinates, ..self }
     }
 
     /// Finds lines of Chinese that was decoded in the wrong character set too, as free text.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_garbled_lines(self, finds_garbled_lines: bool) -> Self {
         Cleaner { finds_garbled_lines, ..self }
@@ -125,14 +121,12 @@ impl<'a> Cleaner<'a> {
 
     /// Keeps doses, scores, thresholds and exposures, and writes past ages as bands. With informal
     /// forms, it also reads the shorthand of ward notes.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_clinical_facts(self, keeps_facts: bool) -> Self {
         Cleaner { keeps_facts, ..self }
     }
 
     /// Finds these [demographics](crate::DEMOGRAPHICS) too.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_demographics(self, demographics: KindSet) -> Self {
         Cleaner { demographics, ..self }

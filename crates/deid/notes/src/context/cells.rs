@@ -14,7 +14,6 @@ use crate::token::Sort;
 use crate::{Finding, Layer, Reason};
 
 /// The identifier that a heading announces. `Name` alone also heads lists of drugs and tests.
-#[doc(hidden)]
 pub fn heading_kind(heading: &str) -> Option<Kind> {
     let heading = heading.trim().trim_end_matches([':', '：', '#', '.', ' ']);
     if heading.len() > MAX_HEADING || heading.contains(char::is_numeric) {

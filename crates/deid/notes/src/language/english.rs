@@ -21,7 +21,6 @@ pub struct EnglishModel {
 
 /// Why an English model cannot be used.
 #[derive(Debug, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum EnglishModelError {
     /// The model with this name is not installed.
     #[error(

@@ -111,7 +111,6 @@ fn card(image: &PendingImage, language: Language) -> Markup {
 }
 
 /// A frame as SVG, with the areas to cover as a `path`.
-#[doc(hidden)]
 pub fn image_preview(preview: &Preview, name: &str) -> Markup {
     let [width, height] = preview.size;
     let outline = |[x, y, wide, high]: &[usize; 4]| format!("M{x} {y}h{wide}v{high}h-{wide}z");

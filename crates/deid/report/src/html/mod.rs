@@ -29,14 +29,12 @@ mod workload;
 use maud::{Markup, html};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::kind::Text;
-#[doc(hidden)]
 pub use medveil_page::responsive_document;
 #[doc(inline)]
 pub use medveil_page::{document, name, say};
 use medveil_words::Words;
 
 pub(crate) use self::figure::percent;
-#[doc(hidden)]
 pub use self::statement::{decision, manifest_table, verdict_panel};
 use crate::{Document, SearchReport, VARIABLES_TITLE};
 
@@ -130,13 +128,11 @@ fn words(words: &Words) -> Markup {
 }
 
 /// A member's id, marked so that a reader with the ledger can replace it with the member's name.
-#[doc(hidden)]
 pub fn member(id: &str) -> Markup {
     html! { span .member { (name(id)) } }
 }
 
 /// A list of [`member`]s.
-#[doc(hidden)]
 pub fn members<'a>(ids: impl Iterator<Item = &'a str>) -> Markup {
     html! { @for (at, id) in ids.enumerate() { @if at > 0 { (say(", ", "、")) } (member(id)) } }
 }

@@ -91,7 +91,6 @@ impl<'a> Checklist<'a> {
 
 impl Document {
     /// The warnings of the page to sign, each with its first files.
-    #[doc(hidden)]
     pub fn checklist(&self) -> Vec<Words> {
         let line = |(warning, files): (&Warning, Vec<&str>)| {
             let Words { en, zh } = &warning.words;

@@ -21,9 +21,7 @@ pub(super) const MAX_QUESTIONS: usize = 20;
 /// A doubt about a column, or about several that are alike.
 ///
 /// It holds patient data, and so has no `Debug`.
-#[doc(hidden)]
 #[derive(Clone, Serialize)]
-#[non_exhaustive]
 pub struct Question {
     /// The columns, as `table.column`.
     pub columns: Vec<String>,
@@ -65,9 +63,7 @@ pub(super) struct ColumnLinks {
 }
 
 /// One way to settle a [`Question`].
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Answer {
     /// The word that selects it.
     pub name: String,

@@ -17,7 +17,6 @@ use crate::source::{Source, SourceError};
 
 /// The properties of a format that other code depends on.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Facts {
     /// The name in messages. Formats with the same name share one executor in a run.
     pub name: &'static str,

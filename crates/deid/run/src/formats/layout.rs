@@ -165,7 +165,6 @@ pub trait RecordIndex: Send + Sync {
     fn patients(&self, column: &str) -> Result<Vec<Option<String>>, String>;
 
     /// Passes the patient of each record to `each`, in order.
-    #[doc(hidden)]
     fn each_patient(&self, column: &str, each: &mut dyn FnMut(Option<&str>)) -> Result<(), String> {
         self.patients(column)?.iter().for_each(|patient| each(patient.as_deref()));
         Ok(())

@@ -56,7 +56,6 @@ impl CrosswalkFile<'_> {
 }
 
 /// A path without links, as far as it exists.
-#[doc(hidden)]
 pub fn resolved(path: &Path) -> io::Result<PathBuf> {
     let path = std::path::absolute(path)?;
     match (path.canonicalize(), path.parent().zip(path.file_name())) {

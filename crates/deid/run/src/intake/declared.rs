@@ -25,7 +25,6 @@ pub struct FormatRule {
 #[derive(Debug, thiserror::Error, Coded)]
 #[error("unknown format; expected one of {}", NAMES.map(|(name, _)| name).join(", "))]
 #[coded("usage.invalid", "未知格式；可选：{}", NAMES.map(|(name, _)| name).join("、"))]
-#[non_exhaustive]
 pub struct UnknownFormat;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

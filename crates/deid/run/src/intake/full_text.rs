@@ -32,7 +32,6 @@ const MAX_DEPTH: usize = 8;
 
 /// A file that could not be searched, or only in part.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Unsearched {
     /// Its path. That of a member follows the path of its archive.
     pub file: PathBuf,

@@ -11,7 +11,6 @@ use crate::source_dictionary::blank;
 
 /// One question about a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Aspect {
     Meaning,
     Leaves,
@@ -46,7 +45,6 @@ enum ChoiceEffect {
 
 /// Whose records a table holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Patient {
     /// This column identifies the patient.
     Column(String),
@@ -139,7 +137,6 @@ impl Choice {
     }
 
     /// The kind that it gives a column.
-    #[doc(hidden)]
     pub fn kind(self) -> Option<Kind> {
         match self.effect {
             ChoiceEffect::Kind(kind) => Some(kind),

@@ -13,7 +13,6 @@ use serde::{Serialize, Serializer};
 use super::SheetError;
 
 /// One of the finer questions.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Facet {
     Row,
@@ -26,7 +25,6 @@ pub enum Facet {
 }
 
 /// The answer to such a question.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Detail {
     facet: Facet,

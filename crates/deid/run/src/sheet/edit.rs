@@ -134,7 +134,6 @@ impl<'a> Edit<'a> {
     }
 
     /// Like [`confirm`](Edit::confirm), with finer answers too.
-    #[doc(hidden)]
     pub fn confirm_with(
         &mut self,
         id: &str,
@@ -163,7 +162,6 @@ impl<'a> Edit<'a> {
     }
 
     /// Says what a table's rows are. That does not confirm its patient and its joins.
-    #[doc(hidden)]
     pub fn describe_table(&mut self, table: &str, details: &[Detail]) -> Result<(), SheetError> {
         let at = self.sheet.find_table(table)?;
         Detail::check(table, details, &Facet::OF_TABLES)?;
@@ -174,7 +172,6 @@ impl<'a> Edit<'a> {
     }
 
     /// [`locate`](Edit::locate) for the text `TABLE.NAME=PLACE`. Both parts may contain `=`.
-    #[doc(hidden)]
     pub fn locate_by_text(&mut self, text: &str) -> Result<(), SheetError> {
         let mut splits =
             text.match_indices('=').map(|(at, _)| (&text[..at], text[at + 1..].trim()));
@@ -188,7 +185,6 @@ impl<'a> Edit<'a> {
 
     /// Like [`confirm_with`](Self::confirm_with), for choices that a person has typed. A meaning
     /// then settles a doubt even if it is the proposed one, which a form would send untouched.
-    #[doc(hidden)]
     pub fn confirm_typed(
         &mut self,
         id: &str,

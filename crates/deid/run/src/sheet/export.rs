@@ -16,7 +16,6 @@ use crate::source_dictionary::list;
 
 /// How a spreadsheet shows the examples.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Values {
     /// Only their patterns, such as `Aaaa 99`.
     Masked,

@@ -15,7 +15,6 @@ use crate::source_dictionary::STANDARD;
 /// A sort of column that raises no doubt, and can be confirmed in bulk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Bulk {
     Categories,
     Dates,

@@ -46,19 +46,14 @@ use medveil_words::{Words, words};
 use serde::Serialize;
 
 pub use self::choice::{Aspect, Choice, Patient};
-#[doc(hidden)]
 pub use self::detail::{Detail, Facet};
 pub use self::edit::Edit;
 pub use self::export::Values;
-#[doc(hidden)]
 pub use self::import::ReturnedSheet;
 pub use self::lines::Bulk;
-#[doc(hidden)]
 pub use self::patient_rows::SamplePatients;
-#[doc(hidden)]
 pub use self::traits::{PersonalTrait, TraitLine};
 use crate::check::Question;
-#[doc(hidden)]
 pub use crate::table_cache::TableCache;
 
 /// Why an answer or a spreadsheet is refused. It names the column, and never a value.
@@ -66,13 +61,11 @@ pub type SheetError = medveil_errors::Message;
 
 /// All tables and columns of an export, with what a release would make of them.
 #[derive(Clone, Serialize)]
-#[non_exhaustive]
 pub struct Sheet {
     pub tables: Vec<TableLine>,
     /// The urgent ones first, and the bulk ones last.
     pub lines: Vec<Line>,
     pub notes: Vec<Words>,
-    #[doc(hidden)]
     pub traits: Vec<TraitLine>,
     /// Whether the plan's rules know the settings of dictionary 3.
     #[serde(skip)]
@@ -99,7 +92,6 @@ pub struct Sheet {
 
 /// A table with its patient and its joins.
 #[derive(Clone, Serialize)]
-#[non_exhaustive]
 pub struct TableLine {
     pub name: String,
     /// Its file in the input.
@@ -110,7 +102,6 @@ pub struct TableLine {
     /// Values of the column that leads to the patient.
     pub examples: Vec<String>,
     pub joins: Vec<JoinLine>,
-    #[doc(hidden)]
     pub details: Vec<Detail>,
     pub doubts: Vec<Words>,
     /// Whether one number may stand for several people, so that the patient must be named.
@@ -125,7 +116,6 @@ pub struct TableLine {
 
 /// A column that references another, or may.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct JoinLine {
     pub column: String,
     pub parent: Option<String>,
@@ -137,7 +127,6 @@ pub struct JoinLine {
 
 /// Columns that are read and confirmed together. There is at least one.
 #[derive(Clone, Serialize)]
-#[non_exhaustive]
 pub struct Line {
     /// `None` for columns with the same choices: namesakes, numbered siblings, or those with one
     /// doubt.
@@ -147,7 +136,6 @@ pub struct Line {
 
 /// One column.
 #[derive(Clone, Serialize)]
-#[non_exhaustive]
 pub struct Entry {
     /// `table.column`, as the input names them.
     pub id: String,
@@ -158,7 +146,6 @@ pub struct Entry {
     pub treatment: Words,
     /// The confirmed or proposed choices.
     pub choices: Vec<Choice>,
-    #[doc(hidden)]
     pub details: Vec<Detail>,
     pub doubts: Vec<Words>,
     /// Whether it may identify, so that nothing is proposed for [`Aspect::Leaves`].
@@ -186,19 +173,16 @@ pub struct Entry {
 
 /// A value, and what the plan makes of it.
 #[derive(Clone, Serialize)]
-#[non_exhaustive]
 pub struct Example {
     pub input: String,
     pub output: String,
     /// The whole row before local recoding, by which it can be found in a release.
-    #[doc(hidden)]
     #[serde(skip)]
     pub row: Arc<[String]>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Status {
     /// It no longer fits its confirmed entry, and is withheld.
     Changed,
@@ -240,7 +224,6 @@ impl Sheet {
     }
 
     /// The proposed model of each of the [tables](Sheet::tables), with the release's file names.
-    #[doc(hidden)]
     pub fn models(&self) -> &[Table] {
         &self.models
     }
@@ -264,7 +247,6 @@ impl Sheet {
 
 impl TableLine {
     /// Whether it awaits a person. A table of which the study lists nothing does not.
-    #[doc(hidden)]
     pub fn is_open(&self) -> bool {
         self.is_listed && !self.status.is_confirmed()
     }

@@ -22,7 +22,6 @@ pub(super) struct PlaceAnswer {
 impl Edit<'_> {
     /// Names a variable by its place, or gives a column its notation. The table in `id` may be
     /// `FOLDER/*`, for all files of a folder.
-    #[doc(hidden)]
     pub fn locate(&mut self, id: &str, place: &str) -> Result<(), SheetError> {
         let (tables, name) = self.tables_of(id)?;
         let entry = parse(name, place).ok_or_else(|| {

@@ -35,7 +35,6 @@ impl Sheet {
     }
 
     /// The same for one of several sheets of the same inputs.
-    #[doc(hidden)]
     pub fn with_cache(
         request: &Request<'_>,
         cache: &mut TableCache,

@@ -7,7 +7,6 @@ use medveil_schema::Table;
 use super::{Detail, Entry, TableLine};
 use crate::source_dictionary::variables::reads_file_name;
 
-#[doc(hidden)]
 impl TableLine {
     /// Groups the patients' files of which the sheet says the same. Any other table is alone.
     pub fn series<'a>(tables: impl Iterator<Item = &'a TableLine>) -> Vec<Vec<&'a TableLine>> {
@@ -24,7 +23,6 @@ impl TableLine {
     }
 }
 
-#[doc(hidden)]
 impl Entry {
     /// Groups the entries of one line that are the same variable in different patients' files.
     pub fn series(entries: &[Entry]) -> Vec<Vec<&Entry>> {

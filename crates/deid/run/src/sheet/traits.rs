@@ -12,7 +12,6 @@ use serde::Serialize;
 use super::{Choice, Edit, Entry, Sheet, SheetError};
 
 /// A personal detail on which the risk depends most.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PersonalTrait {
@@ -24,7 +23,6 @@ pub enum PersonalTrait {
 }
 
 /// The columns that are known to hold a trait.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize)]
 pub struct TraitLine {
     pub about: PersonalTrait,
@@ -122,7 +120,6 @@ impl Sheet {
 
 impl Edit<'_> {
     /// Confirms that these columns hold a trait. Their values tell how it is written.
-    #[doc(hidden)]
     pub fn name_trait(&mut self, about: PersonalTrait, columns: &str) -> Result<(), SheetError> {
         let sheet = self.sheet;
         for entry in sheet.find_entries(columns)? {

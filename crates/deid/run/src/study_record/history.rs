@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 /// A study, with its deliveries from the oldest.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StudyHistory {
     pub study: String,
     pub recipient: Option<String>,
@@ -23,7 +22,6 @@ pub struct StudyHistory {
 
 /// One delivery, and how it differs from the one before.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Delivery {
     pub number: u32,
     pub time: String,

@@ -9,7 +9,6 @@ use crate::roles::Role;
 
 impl Schema {
     /// Proposes the changing states and the group keys among entries that nobody has answered.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_proposed_meanings(mut self) -> Schema {
         for table in self.tables.iter_mut().filter(|table| !table.reference) {

@@ -32,7 +32,6 @@ use crate::model::{Column, Table, ValueType};
     BorshDeserialize,
 )]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum KnownAs {
     /// Anybody who knows the patient: sex, age, home, marriage.
     Demographic,
@@ -45,7 +44,6 @@ pub enum KnownAs {
 
 impl KnownAs {
     /// Who usually knows values of this kind; `None` if that depends on the column.
-    #[doc(hidden)]
     pub fn implied_by(kind: Option<Kind>) -> Option<KnownAs> {
         use Kind::{Department, Diagnosis, DiagnosisCode, EventDate, Procedure};
         match (kind?, kind?.class()) {
@@ -73,7 +71,6 @@ impl KnownAs {
     BorshDeserialize,
 )]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Role {
     /// The date on which a stay begins.
     StayStart,
@@ -114,12 +111,10 @@ pub enum Role {
     /// The patient's own date of birth.
     OwnBirth,
     /// A key that related patients share, or the number of a related patient.
-    #[doc(hidden)]
     Group,
 }
 
 /// All that the stages after the dictionary know of a column, beyond its kind and type.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ColumnRoles {
     pub known_as: KnownAs,
@@ -213,7 +208,6 @@ fn pair_known_dates(table: &Table, all: &mut [ColumnRoles]) {
 
 impl Column {
     /// Whether it tells a lasting fact that anybody who knows the patient could know.
-    #[doc(hidden)]
     pub fn is_demographic(&self) -> bool {
         let known_as = self.stated_knowledge().or(KnownAs::implied_by(self.kind));
         known_as == Some(KnownAs::Demographic)
@@ -224,7 +218,6 @@ impl Column {
     }
 
     /// The name of its fact. For an entry that states no roles, that is its header.
-    #[doc(hidden)]
     pub fn fact(&self) -> Option<&str> {
         self.fact.as_deref().or(self.known_as.is_none().then_some(&self.name))
     }

@@ -15,7 +15,6 @@ use crate::stay::StayEnds;
 
 impl Schema {
     /// Proposes `known_as` and the roles of each column whose entry leaves them open.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_proposed_roles(mut self) -> Schema {
         let linked = self.tables.iter().filter(|table| table.link().is_some()).count();

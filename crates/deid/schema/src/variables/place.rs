@@ -240,7 +240,6 @@ impl From<Notation> for String {
     }
 }
 
-#[doc(hidden)]
 impl Column {
     /// Whether it only lists items that are study content. Their cells stay in their column, whose
     /// entry applies to them. So thousands of laboratory tests cost a release nothing.
@@ -290,7 +289,6 @@ impl Column {
     }
 }
 
-#[doc(hidden)]
 impl Table {
     /// The date that a column is a part of. Its own entry then only says whether it leaves.
     pub fn date_with_part(&self, part: &Column) -> Option<usize> {

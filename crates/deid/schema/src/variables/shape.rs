@@ -101,7 +101,6 @@ impl Shape {
     }
 
     /// Names the entries that stay only because a study has not asked for them.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_unasked(mut self, entries: &BTreeSet<usize>) -> Shape {
         for step in &mut self.steps {
@@ -114,7 +113,6 @@ impl Shape {
 
     /// For each row, the entries that [`Shape::write`] empties to hide a withheld item. It is empty
     /// if the table has no such item.
-    #[doc(hidden)]
     pub fn hidden_entries(&self, block: &dyn Cells) -> Vec<Vec<usize>> {
         if !self.steps.iter().any(|step| matches!(step, Step::Items(it) if it.may_hide_rows())) {
             return Vec::new();
@@ -189,7 +187,6 @@ impl Shape {
 
     /// Whether each row may lose a cell to a variable, or be hidden. In the others, the file's
     /// columns are read and written as they are.
-    #[doc(hidden)]
     pub fn rearranged_rows(&self, block: &dyn Cells) -> Vec<bool> {
         match self.only_items().filter(|_| block.columns() == self.width) {
             Some(items) => items.rearranged_rows(block),
@@ -198,7 +195,6 @@ impl Shape {
     }
 
     /// Like [`write`](Self::write), for some rows.
-    #[doc(hidden)]
     pub fn write_rows<'a>(
         &self,
         block: &'a dyn Cells,
@@ -363,7 +359,6 @@ impl<'a> Row<'a> {
 
 impl VariableCells<'_> {
     /// Whether an entry may have other cells than the file's column.
-    #[doc(hidden)]
     pub fn differs(&self, at: usize) -> bool {
         self.columns[at].is_some()
     }

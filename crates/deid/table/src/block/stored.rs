@@ -72,7 +72,6 @@ impl StoredTable {
 
     /// Lets the pass that writes the table free each block, so that the output can wait in the
     /// same memory. Any later pass reads the file again.
-    #[doc(hidden)]
     pub fn free_when_written(&self) {
         self.is_written_once.store(true, Ordering::Relaxed);
     }

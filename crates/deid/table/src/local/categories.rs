@@ -19,7 +19,6 @@ impl Observations {
     ///
     /// # Errors
     /// The temporary file of a large table cannot be read.
-    #[doc(hidden)]
     pub fn each_patient(&self, mut each: impl FnMut(u64)) -> Result<(), TableError> {
         self.read_pieces(|piece| {
             piece.rows().filter_map(|row| piece.patient(row)).for_each(&mut each);
@@ -30,7 +29,6 @@ impl Observations {
     ///
     /// # Errors
     /// The temporary file of a large table cannot be read.
-    #[doc(hidden)]
     pub fn categories(tables: &[Observations]) -> Result<Vec<CategoryColumn>, TableError> {
         let mut all = Vec::new();
         for table in tables {
@@ -107,7 +105,6 @@ impl Tightening {
 
 impl LocalRecoding {
     /// The categories of the export, if a cluster has recoded it.
-    #[doc(hidden)]
     pub fn export_categories(&self) -> &[CategoryColumn] {
         &self.categories
     }

@@ -147,7 +147,6 @@ impl LocalRecoding {
     }
 
     /// Like [`new`](Self::new), under the rules of a plan, and with what it must give up besides.
-    #[doc(hidden)]
     pub fn of_plan(
         tables: Vec<Observations>,
         plan: (&Plan, Option<&Path>),
@@ -207,7 +206,6 @@ impl LocalRecoding {
 
     /// The k of a plan whose labels can be frozen. Those of visits cannot be, nor those that must
     /// hide sensitive values, because later records change both.
-    #[doc(hidden)]
     pub fn frozen_class_size(plan: &Plan) -> Option<u64> {
         use Knowledge::{Demographics, NamedColumns};
         let privacy = plan.privacy.as_ref().filter(|_| plan.recodes_locally())?;
@@ -218,7 +216,6 @@ impl LocalRecoding {
     }
 
     /// Whether a plan freezes only fixed traits, and limits the risk of the states that it passes.
-    #[doc(hidden)]
     pub fn passes_states(plan: &Plan) -> bool {
         Rules::of_plan(plan).describes_variables
             && Knowledge::assumed_by(plan) == Knowledge::Demographics
@@ -227,19 +224,16 @@ impl LocalRecoding {
     }
 
     /// Takes the labels of the study after this delivery, if `tightening` has frozen them.
-    #[doc(hidden)]
     pub fn take_labelling(&mut self, tightening: &Tightening) -> Option<Labelling> {
         Some(self.labelling.take()?.complete(tightening.frozen.as_deref()?))
     }
 
     /// The recoding of one table; `None` if nothing in it is recoded.
-    #[doc(hidden)]
     pub fn get(&self, file: &str) -> Option<&Generalisation> {
         self.tables.get(file)
     }
 
     /// Whether the release has shifted dates, which the classes do not cover.
-    #[doc(hidden)]
     pub fn has_dates(&self) -> bool {
         self.has_dates
     }
@@ -254,13 +248,11 @@ impl LocalRecoding {
     }
 
     /// The needs that are not met. Each is among the [refusals](Self::refusals) too.
-    #[doc(hidden)]
     pub fn conflicts(&self) -> &[Conflict] {
         &self.conflicts
     }
 
     /// The bands of each column of numbers or dates. Empty before rules 6.
-    #[doc(hidden)]
     pub fn traits(&self) -> &[TraitOutcome] {
         &self.traits
     }

@@ -186,7 +186,6 @@ impl Observations {
     }
 
     /// Gives the last such record its released day: that of its age, or of the first event.
-    #[doc(hidden)]
     pub fn push_day(&mut self, day: Option<i32>) {
         self.dates.firsts.push(day.unwrap_or(dates::NO_DAY));
     }
@@ -252,13 +251,11 @@ impl Observations {
     }
 
     /// The number of records that were read.
-    #[doc(hidden)]
     pub fn records(&self, file: &str) -> Option<u64> {
         (self.file == file).then_some(self.len())
     }
 
     /// The file and the position of each column whose values the rules release.
-    #[doc(hidden)]
     pub fn released_columns(&self) -> impl Iterator<Item = (&str, usize)> {
         let released = (0..self.headers.len()).filter(|at| !self.headers[*at].is_removed);
         released.map(|at| (self.file.as_str(), at))

@@ -72,7 +72,6 @@ impl Tightening {
     }
 
     /// Whether a further [echo](Breakdown::echoes) could change the [next](Self::next) step.
-    #[doc(hidden)]
     pub fn needs_echo(&self, recoding: &LocalRecoding, found: &Breakdown, limit: f64) -> bool {
         let room = self.headroom(recoding, limit);
         self.lost_scores(room, found).is_none()

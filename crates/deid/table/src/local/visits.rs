@@ -6,7 +6,6 @@ use medveil_deid_core::relabel::Fact;
 use super::observe::{ColumnHeader, Observations, ObservedColumn, Role};
 use super::{LocalRecoding, Timelines};
 
-#[doc(hidden)]
 impl Observations {
     /// An empty table for one fact. Discharges are observed as lengths of stay, and dates not at
     /// all: their table only learns how they move.
@@ -45,7 +44,6 @@ impl Observations {
     }
 }
 
-#[doc(hidden)]
 impl LocalRecoding {
     /// Whether a record is omitted from its list.
     pub fn omits(&self, file: &str, record: u32) -> bool {

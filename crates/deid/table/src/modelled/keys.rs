@@ -55,7 +55,6 @@ pub(super) fn fate(
 }
 
 /// The transform of a table's patient column, for the names of that patient's notes.
-#[doc(hidden)]
 pub fn patient_pseudonyms(
     column: &Column,
     action: &dyn Action,

@@ -10,7 +10,6 @@ const ZONE: &str = ", zone ";
 
 /// What a receipt says about a Parquet table. Other formats have the default.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct ParquetDescription {
     /// Whether it was released as a folder of files.
     pub in_parts: bool,

@@ -61,7 +61,6 @@ impl LogicalColumn {
 
 /// A footer entry with a data frame's own types. Unlike Arrow's entry, it leaves the stored types
 /// alone, which earlier receipts bind.
-#[doc(hidden)]
 pub fn frame_types(schema: &Schema) -> KeyValue {
     KeyValue::new(FRAME_SCHEMA.to_owned(), parquet::arrow::encode_arrow_schema(schema))
 }

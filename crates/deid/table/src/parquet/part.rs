@@ -83,7 +83,6 @@ impl ParquetRecords {
     }
 
     /// Like [`texts`](Self::texts), without holding them all.
-    #[doc(hidden)]
     pub fn each_text(&self, column: &str, each: &mut dyn FnMut(&str)) -> Result<(), TableError> {
         let at = names::find(&self.source.names()?, column)?;
         let of = self.source.schema().field(at).data_type();

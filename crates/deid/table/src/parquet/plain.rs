@@ -17,7 +17,6 @@ use super::{text, values};
 
 impl ParquetTable {
     /// Whether reading by stored types would ignore a time zone, or lose a pandas index.
-    #[doc(hidden)]
     pub fn needs_plain_copy(&self) -> bool {
         let is_misread = |column: &LogicalColumn| match &column.of {
             DataType::Timestamp(_, Some(zone)) => {
@@ -32,7 +31,6 @@ impl ParquetTable {
     ///
     /// # Errors
     /// The first fault in the order of the parts.
-    #[doc(hidden)]
     pub fn write_plain_copy(&self, output: &mut (dyn Write + Send)) -> Result<(), TableError> {
         let source = ParquetSource::open(self.open()?)?;
         let fields = source.schema().fields().iter();

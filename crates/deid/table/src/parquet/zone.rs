@@ -20,7 +20,6 @@ pub struct TimeZone {
 #[derive(Debug, thiserror::Error, Coded)]
 #[error("unknown time zone; use a name such as Asia/Shanghai, or an offset such as +08:00")]
 #[coded("input.time_zone", "未知时区；请使用 Asia/Shanghai 等时区名，或 +08:00 等偏移量")]
-#[non_exhaustive]
 pub struct UnknownTimeZone;
 
 pub(super) const UTC: &str = "UTC";

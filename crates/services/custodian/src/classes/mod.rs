@@ -23,7 +23,6 @@ use crate::store::Store;
 
 /// The classes of a registered column.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ColumnClasses {
     /// The table's path in the dataset.
     pub file: String,

@@ -217,7 +217,6 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError`].
-    #[doc(hidden)]
     pub fn is_one_person(&self, one: &str, other: &str) -> Result<bool, StoreError> {
         Ok(self.person([one.to_owned()])?.numbers.contains(other))
     }
@@ -227,7 +226,6 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError`].
-    #[doc(hidden)]
     pub fn split_records(&self, one: &str, other: &str) -> Result<(), StoreError> {
         self.change_holds(|db| {
             db.execute(

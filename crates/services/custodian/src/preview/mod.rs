@@ -24,7 +24,6 @@ use medveil_ledger::{
 use medveil_protocol::{Notice, PreviewVerdict, ReleasePreview, build};
 use medveil_report::Statement;
 
-#[doc(hidden)]
 pub use self::{committee::preview_for_committee, terms::preview_terms};
 use crate::bundle::lost_columns;
 use crate::custodian::{Custodian, reason_digest};
@@ -47,7 +46,6 @@ pub(crate) const NO_REQUEST: RequestId = RequestId([0; 32]);
 
 /// What a request would get from one dataset.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Preview {
     /// The dataset's label.
     pub dataset: Slug,
@@ -57,7 +55,6 @@ pub struct Preview {
 
 /// The figures of a release that was made and discarded.
 #[derive(Clone, Debug, serde::Serialize)]
-#[non_exhaustive]
 pub struct Estimate {
     /// The number of consenting patients.
     pub patients: u64,
@@ -72,14 +69,12 @@ pub struct Estimate {
     /// The number of questions about columns that the steward has not answered.
     pub open_questions: usize,
     /// The verdict of its report, and everything that would leave.
-    #[doc(hidden)]
     #[serde(flatten)]
     pub statement: Option<Statement>,
 }
 
 /// The reason why there is nothing to preview.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum PreviewError {
     /// The contract does not exist.
     #[error("unknown contract")]

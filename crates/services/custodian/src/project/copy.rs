@@ -10,7 +10,6 @@ use super::pseudonyms::Pseudonyms;
 
 /// The result of an update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
-#[non_exhaustive]
 pub struct Updated {
     /// The number of pseudonyms whose records were deleted from the copy.
     pub deleted: usize,

@@ -16,7 +16,6 @@ use super::pseudonyms::Pseudonyms;
 /// The rows that an order to delete a pseudonym concerns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum DeletionScope {
     /// Those from one hospital's dataset. Another may still deliver the pseudonym.
     Site,
@@ -33,7 +32,6 @@ impl DeletionScope {
 
 /// A pseudonym that one delivery orders to be deleted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Deletion {
     /// The index of that delivery.
     pub delivery: usize,

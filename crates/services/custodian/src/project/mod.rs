@@ -29,7 +29,6 @@ pub(crate) mod withdrawn;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-#[doc(hidden)]
 pub use crate::losses::LOSSES;
 pub use copy::{Updated, delivery_in, update};
 pub use deletions::{Deletion, DeletionScope, deletions};
@@ -41,7 +40,6 @@ use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{ObjectRef, Outcome, ReleaseId, RequestId, Versioned};
 pub use note::{Note, WITHDRAWN};
-#[doc(hidden)]
 pub use withdrawn::deletion_list;
 
 use self::comparison::{Comparison, Contents, FormerLabels};

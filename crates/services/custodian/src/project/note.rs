@@ -21,7 +21,6 @@ pub const WITHDRAWN: &str = "delivery-withdrawn.lst";
 
 /// The summary of a delivery.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Note {
     pub release: ReleaseId,
     pub number: u64,

@@ -44,7 +44,6 @@ pub(crate) const TABLES: &str = "
 ///
 /// # Errors
 /// [`StoreError`] if the custodian's database cannot be read.
-#[doc(hidden)]
 pub fn deletion_list(
     folder: &Path,
     release: ReleaseId,

@@ -45,7 +45,6 @@ pub(crate) const TABLES: &str = "
 
 /// What a custodian could not recover by itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Unrecovered {
     /// Handles that have a denial in force and are linked to no record.
     pub denials: Vec<AccountId>,
@@ -56,7 +55,6 @@ pub struct Unrecovered {
     /// The number of refusals that hold releases until a steward resolves them.
     pub unresolved_refusals: usize,
     /// The holds and steward's decisions that the ledger has anchors for, and the folder lacks.
-    #[doc(hidden)]
     pub lost_changes: Vec<LostChange>,
 }
 

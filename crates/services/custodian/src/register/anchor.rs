@@ -48,9 +48,7 @@ pub(crate) const TABLES: &str = "
 ";
 
 /// A change of holds, or a steward's decision, that the ledger knows and the database lacks.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LostChange {
     /// The block in which it was anchored.
     pub height: u64,
@@ -73,7 +71,6 @@ impl Store {
     ///
     /// # Errors
     /// The ledger or the database cannot be read.
-    #[doc(hidden)]
     pub fn due_anchor(
         &self,
         ledger: &dyn Reader,
@@ -92,7 +89,6 @@ impl Store {
     ///
     /// # Errors
     /// The ledger or the database cannot be read.
-    #[doc(hidden)]
     pub fn compare_anchors(
         &self,
         ledger: &dyn Reader,

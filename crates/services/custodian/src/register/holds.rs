@@ -33,7 +33,6 @@ pub(crate) const TABLES: &str = "
 
 /// A refusal, or something that may be one, which excludes nobody yet.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Hold {
     /// The name by which a steward resolves it.
     pub id: String,
@@ -63,7 +62,6 @@ pub struct Hold {
 /// The reason for a [`Hold`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum HoldCause {
     /// Its id fits no patient of the datasets, or several.
     UnknownPatient,
@@ -146,7 +144,6 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError`].
-    #[doc(hidden)]
     pub fn holds(&self) -> Result<Vec<Hold>, StoreError> {
         self.select_holds(false)
     }
@@ -164,7 +161,6 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError`].
-    #[doc(hidden)]
     pub fn confirm_duplicate(&self, patient: &str, refuser: &str) -> Result<(), StoreError> {
         self.change_holds(|_| self.merge_records(patient, refuser))
     }
@@ -184,7 +180,6 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError`].
-    #[doc(hidden)]
     pub fn dismiss_holds(&self, holds: &[&Hold]) -> Result<(), StoreError> {
         self.change_holds(|db| {
             for hold in holds {
@@ -203,7 +198,6 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError`].
-    #[doc(hidden)]
     pub fn assign_refusals(&self, typed: &str, patient: &str) -> Result<(), StoreError> {
         self.change_holds(|_| self.add_spelling(typed, patient))
     }
@@ -212,7 +206,6 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError`].
-    #[doc(hidden)]
     pub fn knows_id(&self, id: &str) -> Result<bool, StoreError> {
         Ok(self.has_had_records(id)?
             || !self.column_links(id)?.is_empty()

@@ -36,14 +36,11 @@ mod view;
 
 use std::path::Path;
 
-#[doc(hidden)]
 pub use anchor::LostChange;
 pub(crate) use anchor::TABLES as ANCHOR_TABLES;
 pub(crate) use database::{Database, deciders};
 pub(crate) use holds::TABLES;
-#[doc(hidden)]
 pub use holds::{Hold, HoldCause};
-#[doc(hidden)]
 pub use import::{Findings, Import, Issue, Issues, Names};
 use medveil_errors::{Coded as _, Message, message};
 use medveil_run::DatasetError;
@@ -55,9 +52,7 @@ pub use recorder::{Batch, Recorder, Summary};
 pub(crate) use review::Review;
 use row::Origin;
 pub use row::{Defaults, Fields, Row};
-#[doc(hidden)]
 pub use skipped::SkippedPart;
-#[doc(hidden)]
 pub use spelling::Spellings;
 pub(crate) use spelling::loose;
 pub use table::patient_ids;
@@ -69,7 +64,6 @@ use crate::store::StoreError;
 
 /// The reasons why a register cannot be read or changed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum RegisterError {
     /// Decisions that the ledger commits to are missing or damaged.
     #[error("the consent register does not match batch {batch} on the ledger")]

@@ -42,7 +42,6 @@ pub struct Batch<'a> {
 
 /// What a batch has changed.
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Summary {
     /// The register's last batch.
     pub batch: u64,
@@ -248,7 +247,6 @@ impl Batch<'_> {
     ///
     /// # Errors
     /// [`RegisterError`] if the database cannot be written.
-    #[doc(hidden)]
     pub fn retract_consents(&mut self, patient: &str) -> Result<usize, RegisterError> {
         let database = &self.recorder.database;
         let mut consents = database.forms(patient, u64::MAX)?;

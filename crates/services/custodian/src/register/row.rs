@@ -22,7 +22,6 @@ const MAX_TEXT: usize = 256;
 
 /// What all rows of an import share.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Defaults {
     chain: ChainId,
     now_ms: u64,
@@ -32,11 +31,9 @@ pub struct Defaults {
     pub digest: Option<Digest>,
     /// The members with the EU's level of data protection, as the steward has confirmed. An MII
     /// consent covers only these, unless it permits others.
-    #[doc(hidden)]
     pub eu_recipients: Vec<OrganisationId>,
     /// Whether the steward has confirmed that the datasets hold only the data that each MII
     /// consent lets the hospital collect.
-    #[doc(hidden)]
     pub is_collection_confirmed: bool,
 }
 
@@ -61,7 +58,6 @@ impl Defaults {
 
 /// A decision as text, by the columns in `docs/guides/record-consents.md`. Absent fields are empty.
 #[derive(Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct Fields<'a> {
     pub patient: &'a str,
     pub decision: &'a str,

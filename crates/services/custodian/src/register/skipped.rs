@@ -18,7 +18,6 @@ const REFUSAL_REPORTS: &str = "withdrew|has withdrawn|withdrawn:|refused|objecte
     do not release|do not share|已撤回|已拒绝|已退出|要求撤回|撤回：|不得发布";
 
 /// A part of a file that an import has not read.
-#[non_exhaustive]
 pub struct SkippedPart {
     pub skipped: Skipped,
     /// Whether it may name a patient, and no steward has said that it is harmless.

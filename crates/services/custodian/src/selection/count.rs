@@ -46,7 +46,6 @@ pub(crate) const TABLES: &str = "
 
 /// An owner's answer to a request for a count.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum Feasibility {
     /// The number of patients, with noise and rounded.
     About(u64),

@@ -23,7 +23,6 @@ pub struct Selection {
 
 /// Why a text is not a selection.
 #[derive(Debug, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum SelectionError {
     /// Invalid TOML, or an unknown key.
     #[error(transparent)]

@@ -101,7 +101,6 @@ impl WayOut {
 
 impl Obstacle {
     /// Its text, with the ways out among the `details` of the owner's entries, oldest first.
-    #[doc(hidden)]
     pub fn explain(
         &self,
         details: impl Iterator<Item = Digest>,

@@ -23,7 +23,6 @@ pub(super) type Tag = [u8; 16];
 /// What the ledger binds of an index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Commitment {
     /// The release.
     pub release: ReleaseId,
@@ -42,7 +41,6 @@ pub struct Commitment {
 /// The proof that a pseudonym is in an index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Inclusion {
     /// The pseudonym in upper case, without hyphens and leading zeros.
     pub pseudonym: String,

@@ -16,7 +16,6 @@ const MAX_PROOFS: usize = 20;
 
 /// The result of a search.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Trace {
     /// The number of deliveries whose pseudonyms are known.
     pub searched: usize,
@@ -26,7 +25,6 @@ pub struct Trace {
 
 /// A release with pseudonyms of the leak.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Finding {
     /// The release.
     pub release: ReleaseId,
@@ -188,7 +186,6 @@ impl Matches<'_> {
 impl Finding {
     /// Settles a [shared](Confidence::Shared) finding, given all who have received a release of its
     /// linked study from any hospital. If that is only its own recipient, no doubt is left.
-    #[doc(hidden)]
     pub fn settle(&mut self, recipients: BTreeSet<OrganisationId>) {
         if recipients.iter().eq([&self.recipient]) {
             self.confidence = Confidence::from_chance(self.chance);

@@ -44,7 +44,6 @@ impl Leak {
     }
 
     /// The files that could not be searched, or only in part.
-    #[doc(hidden)]
     pub fn unsearched(&self) -> &[Unsearched] {
         &self.unsearched
     }

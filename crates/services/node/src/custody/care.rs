@@ -76,7 +76,6 @@ enum Reply {
     Opened(Box<CareView>),
 }
 
-#[doc(hidden)]
 impl Custody {
     /// Issues a referral code for a patient of this member.
     ///

@@ -15,7 +15,6 @@ use super::{Custody, random, rng};
 
 const PURPOSE: &str = "medveil/deletion-list/1";
 
-#[doc(hidden)]
 impl Custody {
     /// The pseudonyms to delete from a release; `None` if its owner does not name them all.
     pub async fn deletion_list(&self, id: ReleaseId) -> Option<Vec<String>> {

@@ -66,7 +66,6 @@ mod shards;
 mod statements;
 mod studies;
 mod sums;
-#[doc(hidden)]
 pub mod surveillance;
 mod upkeep;
 
@@ -112,7 +111,6 @@ pub use medveil_protocol::custody::{
     CustodyClient, CustodyClientError, ObjectHealth, Offered, Roster, ShardCheck,
 };
 pub use peers::PeerError;
-#[doc(hidden)]
 pub use previews::Reviewers;
 pub use recipient::Download;
 pub use shards::{ShardError, Shards};

@@ -255,7 +255,6 @@ impl Custody {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    #[doc(hidden)]
     pub async fn accepts_connection(
         &self,
         key: Option<MemberKey>,

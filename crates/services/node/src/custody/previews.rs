@@ -29,7 +29,6 @@ pub(super) type Running =
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Those who take part in the decision on a request.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Reviewers {
     request: Request,
@@ -45,7 +44,6 @@ impl Reviewers {
     }
 }
 
-#[doc(hidden)]
 impl Custody {
     /// Previews this member's datasets under terms that need not be published.
     ///

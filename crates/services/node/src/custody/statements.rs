@@ -13,7 +13,6 @@ use tokio::task::spawn_blocking;
 use super::Custody;
 use crate::read::ReadError;
 
-#[doc(hidden)]
 impl Custody {
     /// Whether a member is a regulator, or took part in a release of a cohort. The contents of a
     /// release about one patient would tell of that patient.

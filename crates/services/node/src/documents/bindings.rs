@@ -37,7 +37,6 @@ pub struct Bindings {
 
 /// A digest on the ledger.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Binding {
     /// The salted digest of the document.
     pub digest: Digest,

@@ -14,7 +14,6 @@ use crate::{Refusal, read::ReadError};
 
 /// Why a document cannot be stored or read.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum DocumentError {
     /// The ledger does not bind it to this object.
     #[error("no such document")]

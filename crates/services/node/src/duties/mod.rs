@@ -43,7 +43,6 @@ pub struct OpenDuty {
 
 /// The reason why duties cannot be listed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum DutyError {
     #[error(transparent)]
     State(#[from] ReadError),
@@ -92,7 +91,6 @@ impl Node {
     ///
     /// # Errors
     /// [`DutyError`] if the state or the index cannot be read.
-    #[doc(hidden)]
     pub async fn duties(
         &self,
         custody: Option<&Custody>,

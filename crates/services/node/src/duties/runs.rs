@@ -42,7 +42,6 @@ impl RunReports {
 
 impl Node {
     /// Replaces an account's report. It counts only for projects whose runner that account is.
-    #[doc(hidden)]
     pub fn report_runs(&self, runner: AccountId, runs: Vec<OpenRun>) {
         self.run_reports().lock().insert(runner, runs);
     }

@@ -15,7 +15,6 @@ use super::{EventRow, Index, IndexError, Page, Place, names::Names};
 
 /// The number of events with the same month, activity, sender and recipient.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ActivityCount {
     /// `YYYY-MM`, in UTC.
     pub month: String,
@@ -48,7 +47,6 @@ pub struct ActivityFilter {
 
 /// A counted event.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ActivityRow {
     /// Its number in the index. Newer rows have higher numbers.
     pub number: i64,
@@ -66,7 +64,6 @@ impl Index {
     ///
     /// # Errors
     /// Fails if the database cannot be read.
-    #[doc(hidden)]
     pub fn activity_counts(
         &self,
         [first, last]: [&str; 2],
@@ -98,7 +95,6 @@ impl Index {
     ///
     /// # Errors
     /// Fails if the database cannot be read.
-    #[doc(hidden)]
     pub fn activity_rows(
         &self,
         filter: &ActivityFilter,
@@ -137,7 +133,6 @@ impl Index {
     ///
     /// # Errors
     /// Fails if the database cannot be read.
-    #[doc(hidden)]
     pub fn overdue_deletions(
         &self,
         time_ms: u64,

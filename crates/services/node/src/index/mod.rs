@@ -58,7 +58,6 @@ use tokio::sync::{broadcast, oneshot, watch};
 use crate::Rules;
 use crate::mutex::lock;
 
-#[doc(hidden)]
 pub use activity::{ActivityCount, ActivityFilter, ActivityRow};
 pub(crate) use follower::{Follower, first_available};
 pub use place::Place;

@@ -6,7 +6,6 @@ use crate::Node;
 
 reasons! {
     /// Messages that a channel has not accepted yet.
-    #[non_exhaustive]
     pub enum Undelivered {
         /// E-mails about duties could not be sent.
         Mail {
@@ -35,7 +34,6 @@ reasons! {
 
 impl Node {
     /// A warning for each channel whose messages wait.
-    #[doc(hidden)]
     pub fn undelivered(&self) -> Vec<Undelivered> {
         self.monitor().undelivered()
     }

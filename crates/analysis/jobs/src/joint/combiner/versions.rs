@@ -13,7 +13,6 @@ impl Combiner {
     ///
     /// # Errors
     /// The query does not [suit](suits_protocol_1) that protocol.
-    #[doc(hidden)]
     pub fn in_protocol_1(mut self) -> Result<Combiner, JobError> {
         self.state.call.round = 0;
         self.begin_again(true).map(|()| self)
@@ -24,7 +23,6 @@ impl Combiner {
     ///
     /// # Errors
     /// As for [`new`](Combiner::new).
-    #[doc(hidden)]
     pub fn in_protocol_2(mut self) -> Result<Combiner, JobError> {
         self.state.call.round = 0;
         self.begin_again(false).map(|()| self)
@@ -35,7 +33,6 @@ impl Combiner {
     ///
     /// # Errors
     /// The query does not [suit](suits_protocol_1) protocol 1, or has taken too many rounds.
-    #[doc(hidden)]
     pub fn begin_again(&mut self, in_protocol_1: bool) -> Result<(), JobError> {
         if in_protocol_1 && !suits_protocol_1(&self.study, self.terms.rules) {
             return Err(JobError::Protocol(term(

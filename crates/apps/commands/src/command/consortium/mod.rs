@@ -23,7 +23,6 @@ pub mod audit_check;
 pub mod audit_trace;
 pub mod authority;
 pub mod budget;
-#[doc(hidden)]
 pub mod care;
 mod catalogue;
 pub mod certificate;
@@ -68,7 +67,6 @@ mod release_serve;
 pub mod request;
 mod request_lookup;
 pub mod sandbox;
-#[doc(hidden)]
 pub mod script;
 pub mod seat_claim;
 mod secret_file;

@@ -99,7 +99,6 @@ fn is_view_only(
 ///
 /// # Errors
 /// The access is refused, or custody does not provide the release.
-#[doc(hidden)]
 pub fn view(
     client: &HttpCustodyClient<'_>,
     release: ReleaseId,

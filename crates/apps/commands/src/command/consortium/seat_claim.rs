@@ -13,7 +13,6 @@ use crate::console::Console;
 use crate::failure::Failure;
 
 /// The value of `--crypto-suite`.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum CryptoSuiteArg {
     /// Ed25519, SHA-256, ChaCha20 and AES

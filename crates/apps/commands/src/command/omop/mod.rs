@@ -21,7 +21,6 @@ use crate::failure::Failure;
 
 /// The commands of `medveil omop`.
 #[derive(Subcommand, Debug)]
-#[non_exhaustive]
 pub enum OmopCommand {
     /// List the built-in mappings, or print one
     #[command(after_help = "Example:\n  medveil omop mappings synthea > mapping.toml")]

@@ -106,7 +106,6 @@ impl<'a> PartPath<'a> {
 }
 
 /// The table of which the file at `path` in the folder `input` is a part, judged by names.
-#[doc(hidden)]
 pub fn table_of_part(input: &str, path: &str) -> Option<String> {
     PartPath::new(path).table(input)
 }

@@ -34,7 +34,6 @@ use super::{Bulk, Edit, Sheet, SheetError, Status, Values};
 use crate::source_dictionary::STANDARD;
 
 /// What a returned spreadsheet has done.
-#[doc(hidden)]
 pub struct ReturnedSheet {
     pub dictionary: Schema,
     /// Each edit, each row that was not applied, and the number of rows that each person confirmed.
@@ -54,7 +53,6 @@ impl Sheet {
     }
 
     /// Like [`import`](Sheet::import), and says what has changed.
-    #[doc(hidden)]
     pub fn read_returned(&self, bytes: &[u8]) -> Result<ReturnedSheet, SheetError> {
         let (rows, present) = (read_rows(bytes)?, self.present_rows());
         let compared = self.compare(&rows, &present)?;

@@ -46,7 +46,6 @@ pub trait Executor {
 }
 
 /// One command for a set of tasks.
-#[non_exhaustive]
 pub struct Step<'a> {
     pub tasks: Tasks<'a>,
     /// The table's name in the release, from which its keys follow.

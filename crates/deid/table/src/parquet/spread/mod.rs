@@ -50,7 +50,6 @@ pub trait Cluster: Debug + Send + Sync {
     fn ask(&self, round: Round<'_>, command: &[u8], each: Answers<'_>) -> Result<(), TableError>;
 
     /// Without an exchange, the driver merges all results, and the run can have no other input.
-    #[doc(hidden)]
     fn exchange(&self) -> Option<&dyn Exchange> {
         None
     }

@@ -110,7 +110,6 @@ impl Partition<'_> {
     }
 
     /// Like [`serve`](Self::serve), on a cluster with an exchange.
-    #[doc(hidden)]
     pub fn serve_on(
         self,
         executor: Option<&dyn Executor>,

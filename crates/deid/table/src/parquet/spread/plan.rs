@@ -103,7 +103,6 @@ impl ClusterPass {
     }
 }
 
-#[doc(hidden)]
 impl Spread {
     /// Does what [`SharedFacts::allow`] does with the facts gathered on the cluster, and hands
     /// them to the later passes. `alike` gets only the sample by which columns are compared.

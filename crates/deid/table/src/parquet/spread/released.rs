@@ -40,7 +40,6 @@ enum ReleaseQuery {
 /// The header of a file, its leaves and its size.
 type HashedFile = (Vec<u8>, (Stretch, u64));
 
-#[doc(hidden)]
 impl Spread {
     /// The root of a released table. `format` and `key` are those of its receipt.
     pub fn hash_release(&self, format: &str, key: &Hash, suite: Suite) -> Result<Side, TableError> {

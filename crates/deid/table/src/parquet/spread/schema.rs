@@ -43,7 +43,6 @@ pub(super) struct ShardedTable {
     has_survey: bool,
 }
 
-#[doc(hidden)]
 impl Spread {
     /// Adds all records to a new profile.
     pub fn profile(&self, profile: &mut Profile) -> Result<(), TableError> {

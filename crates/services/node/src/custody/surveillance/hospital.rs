@@ -22,7 +22,6 @@ use crate::{
     mutex::lock,
 };
 
-#[doc(hidden)]
 impl Custody {
     /// Anchors and stores what is new in a report of this hospital. It is safe to repeat. Returns
     /// how many of its totals are below those that its source has reported before.

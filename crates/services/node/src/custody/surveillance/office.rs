@@ -56,7 +56,6 @@ pub(in crate::custody) async fn run(custody: Custody) {
     }
 }
 
-#[doc(hidden)]
 impl Custody {
     /// The hospitals that should report to this member, and the sum of the counts that one of its
     /// accounts may read now.

@@ -74,7 +74,6 @@
 //!
 //! Whole runs over files, with their receipt and report, are in `medveil_clinical::dataset`.
 
-#[doc(hidden)]
 pub use medveil_deid_core::input;
 #[doc(inline)]
 pub use medveil_deid_core::{
