@@ -38,8 +38,8 @@ pub(crate) struct Field {
     pub(crate) origin: Origin,
     pub(crate) values: KeyValues,
     pub(crate) rows: Vec<Option<u64>>,
-    /// A few values, for evidence that only other tables give. The frozen classifier keeps none.
-    pub(crate) glimpse: Option<ColumnProfile>,
+    /// A few values, for evidence that only other tables give.
+    pub(crate) glimpse: ColumnProfile,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -24,7 +24,7 @@ pub struct Assessment {
     pub parents: Vec<(String, String)>,
     /// The evidence for the choice, then that for the runner-up.
     pub evidence: Vec<Clue>,
-    /// The positive evidence that it identifies, if that falls short of proof. From rules 6 on.
+    /// The positive evidence that it identifies, if that falls short of proof.
     pub sign: Option<Clue>,
 }
 

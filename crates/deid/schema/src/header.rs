@@ -3,6 +3,8 @@
 //! The detector knows what headers mean. This module knows only their grammar, and the values have
 //! the last word.
 
+use std::sync::LazyLock;
+
 use medveil_identifiers::cell;
 use serde::Deserialize;
 
@@ -17,7 +19,7 @@ pub(crate) struct Header {
 }
 
 /// The words that give a header its role. `words/headers.toml` explains each list.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Roles {
     pub(crate) key: String,
@@ -50,6 +52,12 @@ impl Header {
         let hidden = roles.false_friends.split_whitespace().filter(|word| joined.contains(word));
         let searchable = hidden.fold(joined.clone(), |text, word| text.replace(word, " "));
         Header { words, joined, searchable, roles }
+    }
+
+    /// A name without roles or false friends, for a caller that brings its own words.
+    pub(crate) fn plain(name: &str) -> Header {
+        static NO_ROLES: LazyLock<Roles> = LazyLock::new(Roles::default);
+        Header::new(name, &NO_ROLES)
     }
 
     /// Whether it has one of these words. Long and Chinese words also count inside others.
@@ -168,7 +176,7 @@ impl Header {
 /// Whether the name of a column or table has one of these lower-case words, which spaces separate.
 /// Words of five bytes or more also count inside others.
 pub fn has_word(name: &str, words: &str) -> bool {
-    crate::frozen::header(name).has(words)
+    Header::plain(name).has(words)
 }
 
 /// A name in lower case, with only letters and digits.

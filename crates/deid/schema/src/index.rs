@@ -254,10 +254,10 @@ impl Indexer {
         self
     }
 
-    /// Sets whether it finds what rows are, derived columns, and groups of patients.
+    /// Lets it find what rows are, derived columns, and groups of patients.
     #[must_use]
-    pub fn with_survey(mut self, schema: &Schema, is_wanted: bool) -> Indexer {
-        self.index.survey = is_wanted.then(|| Survey::new(schema));
+    pub fn with_survey(mut self, schema: &Schema) -> Indexer {
+        self.index.survey = Some(Survey::new(schema));
         self
     }
 

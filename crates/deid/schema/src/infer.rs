@@ -17,28 +17,11 @@ use crate::profile::{FirstProfile, Profile};
 use crate::redcap::Dictionary;
 use crate::standards::Standard;
 use crate::variables::{Notation, Place};
-use crate::{classifier, frozen, renamed};
-
-/// What decides the kinds and keys of columns. A plan's rules select it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Classifier {
-    /// That of rules 3. It is frozen, so that their releases can be repeated.
-    #[default]
-    Version3,
-    /// That of rules 4. It is frozen too.
-    Evidence,
-    /// That of rules 5, which drafts a source dictionary. It is frozen too.
-    Dictionary,
-    /// That of rules 6, which also drafts where variables are and what they are derived from.
-    Variables,
-}
+use crate::{classifier, renamed};
 
 /// Collects tables, and infers their schema.
-///
-/// The default guesses as rules versions 1 to 3 do, so that their releases can be repeated.
 #[derive(Default)]
 pub struct Inference {
-    classifier: Classifier,
     tables: Vec<Draft>,
     /// Each with its file.
     dictionaries: Vec<(String, Dictionary)>,
@@ -57,32 +40,21 @@ pub struct Inference {
 }
 
 impl Inference {
-    pub fn new(classifier: Classifier) -> Inference {
-        Inference { classifier, ..Inference::default() }
-    }
-
-    pub fn classifier(&self) -> Classifier {
-        self.classifier
+    pub fn new() -> Inference {
+        Inference::default()
     }
 
     /// Adds a table whose rows have all been profiled.
     pub fn add(&mut self, mut profile: Profile) {
         profile.finish();
-        let weighs_evidence = self.classifier != Classifier::Version3;
         let profiles = &profile.columns;
         let mut names: Vec<&str> = profiles.iter().map(|column| &*column.finding.name).collect();
         names.truncate(names.len() - profile.located.iter().flat_map(|it| &it.place).count());
-        let (standard, (headers, verdicts)) = if weighs_evidence {
-            (
-                Standard::recognise(&names, classifier::standards()),
-                classifier::columns(&profile, self.classifier),
-            )
-        } else {
-            (Standard::recognise(&names, frozen::standards()), frozen::columns(&profile))
-        };
+        let standard = Standard::recognise(&names);
+        let (headers, verdicts) = classifier::columns(&profile);
         let mut fields = Vec::with_capacity(names.len());
         for ((mut verdict, header), values) in verdicts.into_iter().zip(headers).zip(profiles) {
-            let known = standard.and_then(|it| it.column(&verdict.column.name, self.classifier));
+            let known = standard.and_then(|standard| standard.column(&verdict.column.name));
             // Sites put source keys into fields that are meant for codes.
             let has_ids = values.percent(|value| pattern::uuid(value.as_bytes())) >= 50;
             let known = known.filter(|known| !has_ids || is_record_number(known.kind));
@@ -96,9 +68,7 @@ impl Inference {
             }
             verdict.column.label =
                 profile.labels.remove(&verdict.column.name).or(verdict.column.label);
-            if self.classifier >= Classifier::Dictionary {
-                classifier::propose_date_marks(&mut verdict.column, &header, values);
-            }
+            classifier::propose_date_marks(&mut verdict.column, &header, values);
             let column = &verdict.column;
             if column.is_date() {
                 self.orders =
@@ -107,16 +77,14 @@ impl Inference {
             let is_compared = column.value_type != ValueType::Number
                 && column.kind != Some(Kind::EventDate)
                 || values.is_unique()
-                || weighs_evidence && classifier::names_site(&header);
+                || classifier::names_site(&header);
             let rows = if is_compared { values.row_hashes() } else { Vec::new() };
-            let glimpse = weighs_evidence.then(|| values.glimpse());
+            let glimpse = values.glimpse();
             let values = KeyValues::new(values);
             fields.push(Field { values, verdict, header, origin, rows, glimpse });
         }
-        if self.classifier >= Classifier::Variables {
-            self.spellings.insert(profile.file.clone(), spelling::shown_by(profiles));
-        }
-        let stay = weighs_evidence.then(|| classifier::propose_stay(profiles, &fields)).flatten();
+        self.spellings.insert(profile.file.clone(), spelling::shown_by(profiles));
+        let stay = classifier::propose_stay(profiles, &fields);
         if profile.located.is_empty() {
             self.note_clues(&profile, &fields, standard);
             self.keep(&profile.file, FirstProfile { rows: profile.rows, columns: profile.columns });
@@ -128,8 +96,6 @@ impl Inference {
             keep_types: standard.is_some_and(|standard| standard.keep_types),
             ..Table::default()
         };
-        let mut items = profile.items.found;
-        items.retain(|item| !item.is_false_address || self.classifier < Classifier::Dictionary);
         let (name, is_nameless) = (table_name(&table.file).to_owned(), false);
         self.tables.push(Draft {
             table,
@@ -138,20 +104,17 @@ impl Inference {
             standard,
             fields,
             link: None,
-            items,
+            items: profile.items.found,
             stay,
         });
     }
 
     fn note_clues(&mut self, profile: &Profile, fields: &[Field], standard: Option<&Standard>) {
-        let drafts_variables = self.classifier >= Classifier::Variables;
-        let guesses = self.classifier >= Classifier::Dictionary && profile.dictionary.is_none();
+        let guesses = profile.dictionary.is_none();
         let mut clues = Clues::new(&profile.columns, fields, guesses);
         // A typed standard defines its own dates in parts, and its items are public concepts.
-        if drafts_variables && standard.is_some_and(|it| it.keep_types) {
+        if standard.is_some_and(|it| it.keep_types) {
             clues.follow_standard(&profile.columns);
-        } else {
-            clues.proposes = drafts_variables;
         }
         self.clues.insert(profile.file.clone(), clues);
     }
@@ -213,7 +176,6 @@ impl Inference {
     /// # Errors
     /// The declarations contradict the tables or each other.
     pub fn finish(self, declared: &Schema, patient: Option<&str>) -> Result<Schema, SchemaError> {
-        let weighs_evidence = self.classifier != Classifier::Version3;
         let Inference {
             mut tables, dictionaries, constraints, orders, stated, mut spellings, ..
         } = self;
@@ -224,11 +186,7 @@ impl Inference {
         {
             return Err(SchemaError::UnknownTable(extra.file.clone()));
         }
-        if weighs_evidence {
-            classifier::apply_dictionaries(&dictionaries, &mut tables)?;
-        } else {
-            frozen::apply_dictionaries(&dictionaries, &mut tables);
-        }
+        classifier::apply_dictionaries(&dictionaries, &mut tables)?;
         for draft in &mut tables {
             if let Some(table) = declared.table(&draft.table.file) {
                 draft.declare(table)?;
@@ -241,22 +199,11 @@ impl Inference {
         if let Some(name) = patient.filter(|_| !tables.is_empty()) {
             name_patient(&mut tables, name)?;
         }
-        if self.classifier >= Classifier::Dictionary {
-            renamed::restore_names(&mut tables);
-        }
+        renamed::restore_names(&mut tables);
         constraints::apply(&constraints, &mut tables);
-        let mut assessments = Vec::new();
-        if weighs_evidence {
-            if self.classifier >= Classifier::Variables {
-                classifier::adopt_shared_names(&mut tables);
-            }
-            assessments = classifier::relate(&mut tables);
-            if self.classifier >= Classifier::Variables {
-                classifier::note_signs(&tables, &mut assessments);
-            }
-        } else {
-            frozen::relate(&mut tables);
-        }
+        classifier::adopt_shared_names(&mut tables);
+        let mut assessments = classifier::relate(&mut tables);
+        classifier::note_signs(&tables, &mut assessments);
         for draft in &mut tables {
             let shown = spellings.remove(&draft.table.file).unwrap_or_default();
             spelling::complete(draft, shown);

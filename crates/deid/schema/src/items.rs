@@ -20,7 +20,6 @@ pub(crate) struct Item {
     pub(crate) code: String,
     /// The position of its kind in [`Kind::ALL`].
     kind: u8,
-    pub(crate) is_false_address: bool,
 }
 
 /// Collects the items of one table.
@@ -72,10 +71,12 @@ impl Items {
             let mut names = names.filter(|name| name.len() >= 2);
             let announcing = |name| Some((name, classifier::announced(name)?));
             let Some((name, kind)) = names.find_map(announcing) else { continue };
-            let is_false_address = crate::screen::is_false_address(name);
+            if crate::screen::is_false_address(name) {
+                continue;
+            }
             let item = |column: &usize| {
                 let code = cell::identity(block.text(row, *column)).into_owned();
-                Item { column: *column, code, kind: kind as u8, is_false_address }
+                Item { column: *column, code, kind: kind as u8 }
             };
             self.found.extend(self.codes.iter().map(item).filter(|item| !item.code.is_empty()));
         }

@@ -1,7 +1,7 @@
 //! Groups the columns that join into keys, and gives each key its pseudonym space.
 //!
-//! Columns with one name join, and so do those with the same distinctive values. A classifier names
-//! further pairs. All rules versions name and space their keys alike, so that a study keeps its
+//! Columns with one name join, and so do those with the same distinctive values. The classifier
+//! names further pairs. How keys are named and spaced is frozen, so that a study keeps its
 //! pseudonyms from one delivery to the next.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -118,9 +118,9 @@ impl Keys {
         self.by_field.get(&place).copied()
     }
 
-    /// Writes the keys into the columns, once the patients are linked. `former` has the keys as
-    /// earlier rules join them.
-    pub(crate) fn apply(mut self, tables: &mut [Draft], former: Option<&Keys>) {
+    /// Writes the keys into the columns, once the patients are linked. Their spaces are named after
+    /// the [`namesakes`](crate::spaces::namesakes).
+    pub(crate) fn apply(mut self, tables: &mut [Draft], namesakes: &Keys) {
         let polymorphic = self.polymorphic(tables);
         // Patients come first: they keep the space that other formats and earlier runs use.
         self.keys.sort_by_cached_key(|key| (!key.is_patient(tables), key.kind));
@@ -150,8 +150,8 @@ impl Keys {
                 polymorphic.first().cloned()
             } else {
                 // A newly found reference may rename a key, but must not change its pseudonyms.
-                let former = former.and_then(|former| key.former_name(former, tables));
-                let name = former.filter(|name| names.insert(name)).unwrap_or(&key.name);
+                let namesake = key.namesake(namesakes, tables);
+                let name = namesake.filter(|name| names.insert(name)).unwrap_or(&key.name);
                 (may_collide && !key.is_patient(tables)).then(|| name.clone())
             };
             if space.is_none() {
@@ -192,9 +192,9 @@ impl Key {
     }
 
     /// The name that other keys give to the column which this key references.
-    fn former_name<'a>(&self, former: &'a Keys, tables: &[Draft]) -> Option<&'a String> {
+    fn namesake<'a>(&self, namesakes: &'a Keys, tables: &[Draft]) -> Option<&'a String> {
         let primary = self.primary(tables).filter(|_| self.origin(tables) == Origin::Inferred)?;
-        Some(&former.keys[former.index(primary)?].name)
+        Some(&namesakes.keys[namesakes.index(primary)?].name)
     }
 
     fn is_integer(&self, tables: &[Draft]) -> bool {

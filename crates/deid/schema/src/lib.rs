@@ -37,13 +37,12 @@
 //! | `sample`, `profile` | bounded samples of a table |
 //! | `header`, `text`, [`dates`] | read column names, words and dates |
 //! | `classifier`, `evidence` | weigh what each column is and how tables join; doubtful choices |
-//! | `frozen` | the guessing of rules versions 1 to 3, to repeat their releases |
 //! | `roles`, `stay` | who could know a column, and what it means in its table |
 //! | `clinical` | its data classes and clinical roles |
 //! | `drafting` | the entry points of all guessing; drafts of classes and clinical roles |
 //! | `standards`, `redcap`, `items` | known schemas; REDCap data dictionaries; lookup tables |
 //! | `constraints` | the keys that a database declares |
-//! | `infer`, `draft`, `keys` | the whole extract: declarations, keys and pseudonym spaces |
+//! | `infer`, `draft`, `keys`, `spaces` | the whole extract: declarations, keys and pseudonym spaces |
 //! | `index`, `joins`, `common_dates`, `lifespans`, `period` | facts from all rows |
 //! | `parts` | profiles and indexes of partitions, and their merging |
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |
@@ -62,7 +61,6 @@ mod draft;
 pub mod drafting;
 mod evidence;
 mod forms;
-mod frozen;
 mod gendered;
 mod header;
 mod hosts;
@@ -90,6 +88,7 @@ mod roles;
 mod sample;
 mod sampled;
 pub mod screen;
+mod spaces;
 mod spelling;
 mod standards;
 mod stay;
@@ -104,20 +103,17 @@ pub use gendered::has_gendered_word;
 pub use header::has_word;
 pub use identifiers::{Hit, Identifiers};
 pub use index::{Index, Indexer};
-pub use infer::Classifier;
 pub use infer::Inference;
 pub use joins::Join;
 pub use journal::{Journal, Lookups};
 pub use model::{Column, DatePrecision, Schema, SchemaError, Table, ValueType, table_name};
 pub use period::Period;
-pub use profile::FirstProfile;
-pub use profile::{Cells, Profile};
+pub use profile::{Cells, FirstProfile, Profile};
 pub use record_pages::{Page, PageStore};
 pub use records::{PatientRecord, PatientRecords};
 pub use redcap::is_dictionary_header;
 pub use renamed::{PSEUDONYM_LETTERS, without_pseudonym};
-pub use roles::ColumnRoles;
-pub use roles::{KnownAs, Role};
+pub use roles::{ColumnRoles, KnownAs, Role};
 pub use sampled::SampledColumn;
 pub use spelling::{header_family, header_key, match_headers};
 pub use stay::StayEnds;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Not;
 
-use medveil_errors::{Coded, parser_error, phrase, recall};
+use medveil_errors::{Coded, Message, parser_error, phrase};
 use medveil_identifiers::cell;
 use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::kind::{Class, Kind};
@@ -257,8 +257,8 @@ pub enum DatePrecision {
 pub enum SchemaError {
     /// The file is malformed.
     #[error("invalid schema: {0}")]
-    #[coded("schema.syntax", "结构文件无效：{}", recall(_0))]
-    Syntax(String),
+    #[coded("schema.syntax", "结构文件无效：{_0}")]
+    Syntax(Message),
     /// The file is from a later version.
     #[error("schema version {0} is not supported; upgrade Medveil")]
     #[coded("schema.version", "不支持第 {_0} 版结构文件；请升级 Medveil")]
@@ -339,14 +339,8 @@ impl Schema {
         let mut file: File = toml::from_str(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             let line = before.matches('\n').count() + 1;
-            SchemaError::Syntax(
-                phrase!(
-                    "line {line}: {}",
-                    "第 {line} 行：{}",
-                    parser_error(error.message().trim())
-                )
-                .into(),
-            )
+            let cause = parser_error(error.message().trim());
+            SchemaError::Syntax(phrase!("line {line}: {cause}", "第 {line} 行：{cause}"))
         })?;
         if !(1..=VERSION).contains(&file.version) {
             return Err(SchemaError::Version(file.version));

@@ -90,10 +90,6 @@ impl Indexer {
         split
     }
 
-    pub fn has_survey(&self) -> bool {
-        self.index.survey.is_some()
-    }
-
     pub fn finds_implied_ages(&self) -> bool {
         self.lifespans.is_some()
     }

@@ -8,6 +8,7 @@ use medveil_identifiers::{cell, pattern};
 
 pub use medveil_notes::has_coordinates;
 
+use crate::header::Header;
 use crate::model::{Column, ValueType};
 use crate::{dates, text};
 
@@ -130,7 +131,7 @@ fn has_street(value: &str) -> bool {
 
 /// The identifying kind that an item's name announces for its result: `Home ZIP code`.
 pub fn announced(item: &str) -> Option<Kind> {
-    let header = crate::frozen::header(item);
+    let header = Header::plain(item);
     let kind = header_kind(item).filter(|kind| {
         kind.class() == Class::DirectIdentifier
             || matches!(kind, Kind::BirthDate | Kind::Postcode | Kind::Age | Kind::Employer)

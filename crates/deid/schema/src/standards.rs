@@ -9,7 +9,6 @@ use std::sync::LazyLock;
 use serde::Deserialize;
 
 use crate::header::compact;
-use crate::infer::Classifier;
 use crate::model::Column;
 
 #[derive(Deserialize)]
@@ -25,33 +24,26 @@ pub(crate) struct Standard {
     pub(crate) polymorphic: Vec<String>,
     signatures: Vec<String>,
     columns: Vec<Column>,
-    /// Entries that the frozen classifiers do not know.
-    #[serde(default)]
-    additions: Vec<Column>,
 }
 
 impl Standard {
-    pub(crate) fn parse(text: &str) -> Standard {
+    fn parse(text: &str) -> Standard {
         toml::from_str(text).expect("every test of a schema parses these files")
     }
 
-    pub(crate) fn recognise(
-        names: &[&str],
-        mut known: impl Iterator<Item = &'static Standard>,
-    ) -> Option<&'static Standard> {
+    pub(crate) fn recognise(names: &[&str]) -> Option<&'static Standard> {
         let names: Vec<String> = names.iter().map(|name| name.trim().to_lowercase()).collect();
         let is_present = |pattern: &str| names.iter().any(|name| fits(pattern, name));
-        known.find(|standard| {
+        STANDARDS.iter().find(|standard| {
             standard.signatures.iter().any(|columns| columns.split_whitespace().all(is_present))
         })
     }
 
     /// The standard's model of a column. A key of `*` is named after the column.
-    pub(crate) fn column(&self, name: &str, classifier: Classifier) -> Option<Column> {
+    pub(crate) fn column(&self, name: &str) -> Option<Column> {
         let lower = name.trim().to_lowercase();
         let lists = |entry: &&Column| entry.name.split_whitespace().any(|p| fits(p, &lower));
-        let additions = self.additions.iter().filter(|_| classifier >= Classifier::Dictionary);
-        let entry = self.columns.iter().chain(additions).find(lists)?.clone();
+        let entry = self.columns.iter().find(lists)?.clone();
         let key = entry.key.as_deref().map(|key| compact(if key == "*" { name } else { key }));
         Some(Column { name: name.to_owned(), key, ..entry })
     }
@@ -64,8 +56,8 @@ fn fits(pattern: &str, name: &str) -> bool {
     }
 }
 
-/// The standards that all rules versions know.
-pub(crate) static STANDARDS: LazyLock<[Standard; 6]> = LazyLock::new(|| {
+/// A table follows the first that it fits.
+static STANDARDS: LazyLock<[Standard; 7]> = LazyLock::new(|| {
     [
         include_str!("../standards/omop.toml"),
         include_str!("../standards/omop-vocabulary.toml"),
@@ -73,6 +65,7 @@ pub(crate) static STANDARDS: LazyLock<[Standard; 6]> = LazyLock::new(|| {
         include_str!("../standards/nhsa.toml"),
         include_str!("../standards/sdtm.toml"),
         include_str!("../standards/redcap-dictionary.toml"),
+        include_str!("../standards/hes.toml"),
     ]
     .map(Standard::parse)
 });

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use foldhash::fast::FixedState;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::{Strength, dictionary, name};
-use medveil_notes::{COMMON_WORDS, Cleaner};
+use medveil_notes::{COMMON_WORDS, Cleaner, Scope};
 
 pub(crate) fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
@@ -160,7 +160,7 @@ pub(crate) fn suspected(text: &str) -> Option<Kind> {
             kind => kind.class() == Class::DirectIdentifier || kind == Kind::Geography,
         }
     };
-    let findings = Cleaner::default().find(text, &[]).into_iter();
+    let findings = Cleaner::of(Scope::Value).find(text, &[]).into_iter();
     findings
         .filter(|found| is_credible(found.kind, text.get(found.start..found.end).unwrap_or(text)))
         .map(|found| found.kind)
@@ -169,7 +169,7 @@ pub(crate) fn suspected(text: &str) -> Option<Kind> {
 
 /// Whether the text cleaner finds anything, however unsure it is.
 pub(crate) fn has_finding(text: &str) -> bool {
-    is_name(text) || !Cleaner::default().find(text, &[]).is_empty()
+    is_name(text) || !Cleaner::of(Scope::Value).find(text, &[]).is_empty()
 }
 
 /// Whether a text is a single Latin word, which gives the text cleaner no context.

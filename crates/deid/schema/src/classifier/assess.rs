@@ -10,7 +10,6 @@ use crate::draft::{Draft, Field, Meaning, Origin};
 use crate::evidence::{Assessment, Clue, Topic};
 use crate::keys::Place;
 use crate::model::{Column, ValueType};
-use crate::profile::ColumnProfile;
 use crate::text;
 
 /// Assesses every column. Those in `ambiguous` have several likely parents.
@@ -113,10 +112,9 @@ impl<'a> Extract<'a> {
             Origin::Inferred if clues == [Clue::Rare] && !is_protected => {
                 clues = vec![Clue::Unrecognised];
                 // Without a patient, the rows of one person pass for several who share a code.
-                let is_long = |values: &ColumnProfile| values.percent(text::is_token) >= 80;
                 if draft.link.is_none()
                     && !draft.table.reference
-                    && glimpse.as_ref().is_some_and(is_long)
+                    && glimpse.percent(text::is_token) >= 80
                 {
                     rival = Some((
                         (ValueType::Code, Some(Kind::UniqueId)),
@@ -201,9 +199,7 @@ impl<'a> Extract<'a> {
     /// The primary columns that include a column's values. The smaller a table, the less that is
     /// an accident.
     fn parents(&self, own: &Draft, field: &Field) -> Vec<(String, String)> {
-        let Some(values) = field.glimpse.as_ref().map(|glimpse| &glimpse.values) else {
-            return Vec::new();
-        };
+        let values = &field.glimpse.values;
         let includes = |(draft, parent): &&(&Draft, &Field)| {
             let (found, compared) = values.found_in(&parent.values.sample);
             let is_own_row = std::ptr::eq(*draft, own) && field.values.is_unique;

@@ -32,7 +32,7 @@ pub(super) fn is_list(draft: &Draft, is_referenced: bool) -> bool {
         (field.header.is_description() || medveil_detect::names_values(&field.verdict.column.name))
             && field.rows.iter().flatten().collect::<BTreeSet<_>>().len() * 10
                 >= field.rows.len() * 3
-            && field.glimpse.as_ref().is_some_and(|values| values.percent(is_name) < 60)
+            && field.glimpse.percent(is_name) < 60
     };
     // A list may have a remark. Several notes in a row are somebody's history.
     let notes =
@@ -147,8 +147,7 @@ pub(super) fn keep_terms_of_things(tables: &mut [Draft]) {
     let is_thing =
         |draft: &&mut Draft| draft.link.is_none() && !draft.fields.iter().any(is_personal);
     for field in tables.iter_mut().filter(is_thing).flat_map(|draft| &mut draft.fields) {
-        let Field { verdict, header, origin: Origin::Inferred, glimpse: Some(values), .. } = field
-        else {
+        let Field { verdict, header, origin: Origin::Inferred, glimpse: values, .. } = field else {
             continue;
         };
         if verdict.column.kind != Some(Kind::FreeText) || verdict.grounds.clues != [Clue::Rare] {
@@ -223,9 +222,8 @@ pub(super) fn resolve_items(tables: &mut [Draft], keys: &Keys) {
         });
         for at in results {
             let Field { verdict, glimpse, .. } = &mut tables[table].fields[at];
-            let has_words = glimpse.as_ref().is_some_and(|values| {
-                values.percent(crate::text::is_measurement) < 80 && values.values.distinct() > 0
-            });
+            let has_words =
+                glimpse.percent(crate::text::is_measurement) < 80 && glimpse.values.distinct() > 0;
             match &best {
                 Some((codes, items)) => {
                     verdict.column.of = Some(codes.clone());

@@ -102,9 +102,7 @@ impl<'a> Names<'a> {
             if before != (value_type, kind, verdict.if_shared) {
                 verdict.revise(value_type, kind, &[Clue::Dictionary]);
             }
-            if let Some(values) = glimpse {
-                weigh::by_label(values, &self.dictionary.fields[name].label, verdict);
-            }
+            weigh::by_label(glimpse, &self.dictionary.fields[name].label, verdict);
         }
         draft.table.standard = Some("REDCap".to_owned());
         true

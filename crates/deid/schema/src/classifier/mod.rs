@@ -42,8 +42,6 @@ mod unsupported;
 mod weigh;
 mod words;
 
-use std::sync::LazyLock;
-
 use medveil_detect::answers::asked;
 use medveil_identifiers::kind::Kind;
 
@@ -57,20 +55,13 @@ pub(crate) use self::stays::propose as propose_stay;
 use crate::draft::{Draft, Verdict};
 use crate::evidence::Assessment;
 use crate::header::Header;
-use crate::infer::Classifier;
 use crate::keys::Keys;
 use crate::model::table_name;
 use crate::profile::Profile;
-use crate::standards::{STANDARDS, Standard};
+use crate::spaces;
 
 pub(crate) fn header(name: &str) -> Header {
     Header::new(name, words::roles())
-}
-
-pub(crate) fn standards() -> impl Iterator<Item = &'static Standard> {
-    static HES: LazyLock<Standard> =
-        LazyLock::new(|| Standard::parse(include_str!("../../standards/hes.toml")));
-    STANDARDS.iter().chain([&*HES])
 }
 
 /// In bytes. A longer text is a question or a description, in which any word may occur.
@@ -89,30 +80,24 @@ pub(crate) fn announced(item: &str) -> Option<Kind> {
 }
 
 /// Judges the columns of a table, each by itself and then beside the others.
-pub(crate) fn columns(profile: &Profile, classifier: Classifier) -> (Vec<Header>, Vec<Verdict>) {
+pub(crate) fn columns(profile: &Profile) -> (Vec<Header>, Vec<Verdict>) {
     let (table, profiles) = (table_name(&profile.file), &profile.columns);
     let headers: Vec<Header> = profiles.iter().map(|column| header(&column.finding.name)).collect();
     let mut verdicts = Vec::with_capacity(profiles.len());
     for (column, header) in profiles.iter().zip(&headers) {
         let mut verdict = weigh::by_name(column, header);
-        if classifier >= Classifier::Dictionary {
-            let candidate = readers::Candidate::bare(column, header);
-            second_look::revise(&candidate, &mut verdict);
-            day_counters::revise(&candidate, &mut verdict);
-        }
+        let candidate = readers::Candidate::bare(column, header);
+        second_look::revise(&candidate, &mut verdict);
+        day_counters::revise(&candidate, &mut verdict);
         if let Some(label) = profile.labels.get(&column.finding.name) {
             weigh::by_label(column, label, &mut verdict);
         }
         verdicts.push(verdict);
     }
-    Neighbours { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise(classifier);
-    if classifier >= Classifier::Dictionary {
-        name_parts::revise(profiles, &mut verdicts);
-    }
-    if classifier >= Classifier::Variables {
-        partial_values::revise(profiles, &mut verdicts);
-        precautions::revise(profiles, &headers, &mut verdicts);
-    }
+    Neighbours { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise();
+    name_parts::revise(profiles, &mut verdicts);
+    partial_values::revise(profiles, &mut verdicts);
+    precautions::revise(profiles, &headers, &mut verdicts);
     families::share_kinds(profiles, &headers, &mut verdicts);
     (headers, verdicts)
 }
@@ -123,14 +108,14 @@ pub(crate) fn relate(tables: &mut [Draft]) -> Vec<Assessment> {
     references::adopt_namesakes(tables);
     references::name_renamed_tables(tables);
     let keys = Keys::find(tables, |keys, tables| references::pairs(keys, tables, &mut ambiguous));
-    let former = crate::frozen::keys(tables);
+    let namesakes = spaces::namesakes(tables);
     code_lists::resolve_items(tables, &keys);
     let keys = code_lists::release_keys(tables, keys);
     patients::link(tables, &keys);
     let keys = relatives::adopt(tables, keys);
     patients::link(tables, &keys);
     patients::complete(tables, &keys);
-    keys.apply(tables, Some(&former));
+    keys.apply(tables, &namesakes);
     tables.iter_mut().for_each(Draft::settle);
     code_lists::keep_terms_of_things(tables);
     stays::settle(tables);

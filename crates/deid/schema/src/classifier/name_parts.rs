@@ -44,10 +44,7 @@ pub(crate) fn adopt_shared_names(tables: &mut [Draft]) {
         if field.origin == Origin::Inferred
             && matches!(field.verdict.column.kind, None | Some(Kind::FreeText | Kind::Measure))
             && field.values.sample.entries.keys().all(|hash| names.contains(hash))
-            && field
-                .glimpse
-                .as_ref()
-                .is_some_and(|values| values.percent(|it| !text::is_plain(it)) >= 80)
+            && field.glimpse.percent(|value| !text::is_plain(value)) >= 80
         {
             field.verdict.revise(ValueType::Text, Some(Kind::PersonName), &[Clue::Derived]);
         }

@@ -8,7 +8,6 @@ use super::words::{lists, words};
 use crate::draft::{Verdict, is_record_number};
 use crate::evidence::Clue;
 use crate::header::Header;
-use crate::infer::Classifier;
 use crate::model::ValueType;
 use crate::profile::ColumnProfile;
 use crate::sample::determines;
@@ -23,7 +22,7 @@ pub(super) struct Neighbours<'a> {
 }
 
 impl Neighbours<'_> {
-    pub(super) fn revise(&mut self, classifier: Classifier) {
+    pub(super) fn revise(&mut self) {
         let named = self.headers.iter().zip(self.verdicts.iter());
         let item_headers = Vec::from_iter(named.map(|(header, verdict)| {
             header.is_description() || medveil_detect::names_values(&verdict.column.name)
@@ -65,9 +64,7 @@ impl Neighbours<'_> {
             }
         }
         self.births();
-        if classifier >= Classifier::Dictionary {
-            self.births_by_spread();
-        }
+        self.births_by_spread();
         self.derived_columns();
         self.occasions_of_ages();
         for at in (0..self.verdicts.len()).filter(|at| self.headers[*at].is_result()) {

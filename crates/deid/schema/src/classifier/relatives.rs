@@ -124,7 +124,7 @@ fn is_no_accident(key: &Key, field: &Field, tables: &[Draft]) -> bool {
     let distinct = field.values.sample.distinct();
     let is_round = |value: &str| value.ends_with("00") || value.ends_with("50");
     match range.zip(field.values.range) {
-        _ if field.glimpse.as_ref().is_some_and(|values| values.all(is_round)) => false,
+        _ if field.glimpse.all(is_round) => false,
         Some(((low, high), (own_low, _))) => {
             let is_sparse = high - low > 5 * u128::from(key.values.distinct());
             low >= 1000 && high - low < low / 2 && distinct >= 2
@@ -132,7 +132,7 @@ fn is_no_accident(key: &Key, field: &Field, tables: &[Draft]) -> bool {
         }
         None => {
             let is_number = |value: &str| crate::text::count_digits(value) >= 2 && value.len() >= 4;
-            field.glimpse.as_ref().is_some_and(|values| values.all(is_number))
+            field.glimpse.all(is_number)
         }
     }
 }

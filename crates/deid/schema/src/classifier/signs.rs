@@ -23,7 +23,10 @@ pub(crate) fn note_signs(tables: &[Draft], assessments: &mut [Assessment]) {
     let certain = fields.clone().filter(|field| !is_precaution(field));
     let certain_keys: BTreeSet<&String> = certain.flat_map(|it| &it.verdict.column.key).collect();
     let mut found: BTreeSet<Kind> = fields.filter_map(|field| field.verdict.column.kind).collect();
-    found.extend(found.contains(&Kind::BirthDate).then_some(Kind::Age));
+    // A birth date already tells the age.
+    if found.contains(&Kind::BirthDate) {
+        found.insert(Kind::Age);
+    }
 
     let mut assessments = assessments.iter_mut();
     for draft in tables {
@@ -39,14 +42,14 @@ pub(crate) fn note_signs(tables: &[Draft], assessments: &mut [Assessment]) {
             } else if column.kind.is_some_and(is_identifying) {
                 None
             } else {
-                let suspect = field.glimpse.as_ref().map(|profile| Suspect {
+                let suspect = Suspect {
                     field,
-                    values: Candidate::bare(profile, &field.header),
+                    values: Candidate::bare(&field.glimpse, &field.header),
                     lists_people,
                     is_first: at == 0,
                     is_reference: draft.table.reference,
-                });
-                suspect.and_then(|suspect| suspect.sign(assessment, &found))
+                };
+                suspect.sign(assessment, &found)
             };
         }
     }

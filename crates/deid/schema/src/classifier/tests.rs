@@ -5,7 +5,7 @@ use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::Kind;
 
 use crate::sample::{SEED, mix};
-use crate::{Cells, Classifier, Clue, Column, Inference, Profile, Schema, SchemaError, ValueType};
+use crate::{Cells, Clue, Column, Inference, Profile, Schema, SchemaError, ValueType};
 
 struct Rows(Vec<Vec<String>>);
 
@@ -33,7 +33,7 @@ fn profile(name: &str, header: &str, rows: usize, row: impl Fn(usize) -> String)
 }
 
 fn try_infer(tables: impl IntoIterator<Item = Profile>) -> Result<Schema, SchemaError> {
-    let mut inference = Inference::new(Classifier::Evidence);
+    let mut inference = Inference::new();
     tables.into_iter().for_each(|table| inference.add(table));
     inference.finish(&Schema::default(), None)
 }
@@ -506,7 +506,7 @@ fn no_other_stay_is_sought_where_headers_name_one() {
 fn the_steward_can_state_or_deny_a_stay() {
     let declaring = |entry: &str| {
         let text = format!("version = 1\n[[table]]\nfile = 't.csv'\ncolumns = [{{ {entry} }}]");
-        let mut inference = Inference::new(Classifier::Evidence);
+        let mut inference = Inference::new();
         inference.add(dated("t", "a,b,c", |n| vec![Some(0), Some(n % 9), Some(200 + n)]));
         inference.finish(&Schema::from_toml(&text).unwrap(), None)
     };
@@ -563,7 +563,7 @@ fn years_with_fractions_are_dates_under_any_header() {
 #[test]
 fn renamed_parts_join_as_one_table_and_other_renamed_tables_stay_apart() {
     let name = |words: &str, part: usize| format!("{words}-{}", ["b", "c"][part].repeat(16));
-    let mut inference = Inference::new(Classifier::Dictionary);
+    let mut inference = Inference::new();
     for (part, date) in ["ordered_date", "paid_date"].into_iter().enumerate() {
         let person = |n: usize| format!("P{:05},{}", part * 40 + n, ["F", "M"][n % 2]);
         let event = |n: usize| format!("{},P{:05},2023-03-1{}", part * 60 + n + 1, n / 2, n % 9);
@@ -590,7 +590,7 @@ fn a_column_that_repeats_part_of_the_name_in_its_row_is_a_name() {
         let (own, other) = (words[n % 9], words[(n + 1) % 9]);
         format!("P{n:05},{} {own},{own},{other}", ["Mary", "John"][n % 2])
     };
-    let mut inference = Inference::new(Classifier::Dictionary);
+    let mut inference = Inference::new();
     inference.add(profile("t", "patient_id,patient_name,zq,zr", 40, row));
     let schema = inference.finish(&Schema::default(), None).unwrap();
     assert_eq!(column(&schema, "t.zq").kind, Some(Kind::PersonName));
@@ -601,7 +601,7 @@ fn a_column_that_repeats_part_of_the_name_in_its_row_is_a_name() {
 fn parts_without_a_name_join_the_key_that_covers_their_ids() {
     let names = ["b", "c"].map(|letter| format!("file-{}", letter.repeat(16)));
     for (step, joins) in [(1, true), (4, false)] {
-        let mut inference = Inference::new(Classifier::Dictionary);
+        let mut inference = Inference::new();
         for (part, name) in names.iter().enumerate() {
             let row = |n: usize| format!("{},P{:05},2023-03-1{}", part * 60 + n + 1, n / 2, n % 9);
             inference.add(profile(name, "id,patient_id,visit_date", 60, row));
@@ -623,10 +623,25 @@ fn dates_over_decades_beside_the_sex_are_proposed_as_births() {
             let date = day(0).shifted(-step * n as i32).unwrap();
             format!("P{:05},{},{}", n * 7, ["F", "M"][n % 2], date.to_iso())
         };
-        let mut inference = Inference::new(Classifier::Dictionary);
+        let mut inference = Inference::new();
         inference.add(profile("t", "patient_id,sex,zq_date", 40, row));
         let schema = inference.finish(&Schema::default(), None).unwrap();
         column(&schema, "t.zq_date").kind
     };
     assert_eq!([kind(311), kind(17)], [Some(Kind::BirthDate), Some(Kind::EventDate)]);
+}
+
+#[test]
+fn a_reference_renames_a_key_but_not_its_pseudonym_space() {
+    let visit = |n: usize| format!("{},P{:05},2023-03-1{}", n + 1, n / 2, n % 9);
+    let visits = || profile("encounters", "id,patient_id,visit_date", 60, visit);
+    let labs = profile("labs", "encoun_id,glucose", 200, |n| format!("{},5.{n}", n % 60 + 1));
+    let alone = infer([visits()]);
+    let joined = infer([visits(), labs]);
+    assert_eq!(column(&joined, "encounters.id").key.as_deref(), Some("encounid"));
+    for (schema, place) in
+        [(&alone, "encounters.id"), (&joined, "encounters.id"), (&joined, "labs.encoun_id")]
+    {
+        assert_eq!(column(schema, place).space.as_deref(), Some("encounterid"));
+    }
 }

@@ -27,7 +27,10 @@ pub(super) fn alternative(draft: &Draft, at: usize, joins: bool) -> Option<(Mean
     if column.value_type == ValueType::Narrative {
         return Some(((ValueType::Text, Some(Kind::FreeText)), Clue::Screened));
     }
-    let profile = field.glimpse.as_ref().filter(|_| !clues.iter().any(is_settled))?;
+    if clues.iter().any(is_settled) {
+        return None;
+    }
+    let profile = &field.glimpse;
     let values = Candidate::bare(profile, &field.header);
     match column.kind {
         _ if field.values.sample.distinct() == 0 || draft.link == Some(at) => None,
@@ -166,7 +169,7 @@ fn among_texts(field: &Field, values: &Candidate<'_>) -> Option<(Meaning, Clue)>
 
 /// Unknown codes may number people if few rows share each, and places otherwise.
 fn code(field: &Field) -> (Meaning, Clue) {
-    let counts = field.glimpse.iter().flat_map(|glimpse| glimpse.values.entries.values());
+    let counts = field.glimpse.values.entries.values();
     let (values, rows) =
         counts.fold((0, 0), |(values, rows), (_, count)| (values + 1, rows + count));
     let meaning = match rows < 5 * values {

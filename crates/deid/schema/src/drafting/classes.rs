@@ -5,11 +5,11 @@ use medveil_identifiers::kind::Kind;
 use crate::clinical::VariableClass::{self, *};
 use crate::clinical::{VariableClasses, is_personal, names_restricted_disease};
 use crate::draft::is_record_number;
-use crate::header::has_word;
+use crate::header::{Header, has_word};
 
 /// The classes that the name of a table or column speaks of.
 pub fn topics(name: &str) -> VariableClasses {
-    let header = crate::frozen::header(name);
+    let header = Header::plain(name);
     TOPICS.iter().filter(|(_, words)| header.has(words)).map(|(class, _)| *class).collect()
 }
 

@@ -1,7 +1,7 @@
 //! All guessing: it drafts a source dictionary, and completes older or absent ones.
 //!
 //! Later stages read the dictionary alone. An architecture test lists the few files that may name
-//! this module, or the guessers that released paths keep elsewhere in the crate.
+//! this module, or the guessers that the crate exports elsewhere.
 //!
 //! Registered datasets and their audits rest on these drafts, so the words in them are frozen.
 
@@ -21,7 +21,7 @@ pub use self::proposal::propose_clinical;
 pub use self::results::{is_omop_result, tells_stay_length, unit_headers};
 use crate::clinical::{ClinicalRole, ClinicalRoles};
 pub use crate::header::has_word;
-pub use crate::infer::{Classifier, Inference};
+pub use crate::infer::Inference;
 use crate::model::{Column, Table};
 pub use crate::profile::Profile;
 use crate::roles::Role;

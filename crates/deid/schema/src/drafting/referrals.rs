@@ -6,7 +6,7 @@ use super::classes::VISIT;
 use super::{fitting, persons};
 use crate::clinical::ClinicalRole::*;
 use crate::clinical::ClinicalRoles;
-use crate::header::has_word;
+use crate::header::{Header, has_word};
 use crate::model::{Table, table_name};
 
 pub(super) fn roles(table: &Table) -> Vec<ClinicalRoles> {
@@ -14,7 +14,7 @@ pub(super) fn roles(table: &Table) -> Vec<ClinicalRoles> {
     let (lists_allergies, lists_visits) = (has_word(name, ALLERGY), has_word(name, VISIT));
     let mut all = Vec::new();
     for column in &table.columns {
-        let header = crate::frozen::header(&column.name);
+        let header = Header::plain(&column.name);
         let is_event = column.kind == Some(Kind::EventDate);
         let mut roles = fitting([
             (Allergy, lists_allergies || header.has(ALLERGY)),

@@ -28,8 +28,6 @@ pub struct Clues {
     pub(super) dates: Vec<(String, Vec<usize>)>,
     pub(super) json: Vec<usize>,
     guesses: bool,
-    /// Whether places are proposed. Rules 5 only withhold the items that would identify.
-    pub(crate) proposes: bool,
     /// Whether a standard confirms the table, so that nobody is asked for its items.
     pub(super) is_standard: bool,
 }

@@ -242,9 +242,9 @@ impl<'a> Locator<'a> {
         Ok(())
     }
 
-    /// The items of the first delivery, which may be this one. `None` for a draft or older rules.
+    /// The items of the first delivery, which may be this one. `None` for a draft.
     fn delivered_codes(&mut self, survey: &Survey, long: &LongColumns) -> Option<ItemCodes> {
-        let is_confirmed = self.clues.is_standard || self.clues.proposes && self.is_closed;
+        let is_confirmed = self.clues.is_standard || self.is_closed;
         let value = self.clues.headers[*long.values.first().filter(|_| is_confirmed)?].clone();
         let item = self.clues.headers[long.item].clone();
         let codes = match self.located.delivered.take() {
@@ -305,7 +305,7 @@ impl<'a> Locator<'a> {
     }
 
     fn proposes(&self) -> bool {
-        self.purpose == Purpose::Review && !self.is_closed && self.clues.proposes
+        self.purpose == Purpose::Review && !self.is_closed && !self.clues.is_standard
     }
 
     /// Whether the dictionary leaves open what a column holds.

@@ -32,7 +32,7 @@ pub(crate) fn complete(draft: &mut Draft, shown: Vec<Option<Notation>>) {
         let field = &mut draft.fields[at];
         let notation = &mut field.verdict.column.notation;
         if notation.as_ref().is_none_or(Notation::is_spelling) {
-            let correction = notation.as_ref().and_then(|_| of_column(field.glimpse.as_ref()?));
+            let correction = notation.as_ref().and_then(|_| of_column(&field.glimpse));
             *notation = found.or(correction).or(notation.take());
         }
     }
@@ -51,7 +51,7 @@ fn of_column(profile: &ColumnProfile) -> Option<Notation> {
 fn units(draft: &Draft, at: usize) -> Option<Notation> {
     let age = Some(&draft.fields[at].verdict.column).filter(|it| it.kind == Some(Kind::Age))?;
     let unit = draft.position(age.unit.as_ref()?).filter(|unit| *unit != at)?;
-    let values = draft.fields[unit].glimpse.as_ref()?;
+    let values = &draft.fields[unit].glimpse;
     values.texts().find_map(units_per_year)?;
     let years = values.values.entries.values().filter(|(it, _)| units_per_year(it) == Some(1.0));
     let usual = years.max_by_key(|(text, count)| (count, text)).map(|(text, _)| text.as_str());

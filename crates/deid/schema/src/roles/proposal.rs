@@ -1,6 +1,4 @@
 //! Drafts the roles of columns from their headers.
-//!
-//! Rules 4 and earlier state no roles, and release with this draft. So the words are frozen.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,13 +1,18 @@
-//! Guesses which keys join from their names.
+//! Groups keys by their names and values alone, to name their pseudonym spaces.
+//!
+//! A space's name is part of each pseudonym in it. So this grouping is frozen, while the
+//! [`classifier`](crate::classifier) is free to find more joins or fewer.
 
 use std::collections::BTreeMap;
 
 use crate::draft::{Draft, Field};
-use crate::keys::{Key, by_values};
+use crate::keys::{Key, Keys, by_values};
 
-/// The pairs of keys that join.
-pub(super) fn pairs(keys: &[Key], tables: &[Draft]) -> Vec<(usize, usize)> {
-    [by_values(keys, tables), by_stems(keys), by_generic_name(keys, tables)].concat()
+/// The keys after which spaces are named.
+pub(crate) fn namesakes(tables: &mut [Draft]) -> Keys {
+    Keys::find(tables, |keys, tables| {
+        [by_values(keys, tables), by_stems(keys), by_generic_name(keys, tables)].concat()
+    })
 }
 
 /// Pairs with related names and common values: `prior_visit_id` and `visit_id`, `enc` and
