@@ -26,6 +26,7 @@
 //! assert_eq!(Language::En.say("done", "已完成"), "done");
 //! ```
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 
 /// A language of the product.
@@ -87,7 +88,9 @@ impl Language {
 }
 
 /// A sentence in both languages. `Text<String>` is a sentence that is made at run time.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, BorshSerialize, BorshDeserialize,
+)]
 pub struct Text<S = &'static str> {
     /// English.
     pub en: S,

@@ -29,6 +29,6 @@ pub mod tally;
 pub mod threshold;
 pub mod utility;
 
-pub use suggestion::{did_you_mean, suggest};
+pub use suggestion::did_you_mean;
 
 use medveil_identifiers::{cell, kind};

@@ -3,11 +3,6 @@
 use medveil_errors::{Message, phrase};
 
 /// The candidate closest to `word`, if it is close enough.
-pub fn suggest<'a>(word: &str, candidates: impl Iterator<Item = &'a str>) -> Option<String> {
-    did_you_mean(word, candidates).map(String::from)
-}
-
-/// Like [`suggest`], in both languages.
 pub fn did_you_mean<'a>(word: &str, candidates: impl Iterator<Item = &'a str>) -> Option<Message> {
     candidates
         .map(|candidate| (strsim::damerau_levenshtein(word, candidate), candidate))

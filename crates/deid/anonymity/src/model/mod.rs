@@ -45,7 +45,7 @@ mod population_uniques;
 mod recursive_cl;
 mod t_closeness;
 
-use medveil_errors::{Coded, Message, recall};
+use medveil_errors::{Coded, Message};
 
 pub use average_risk::AverageRisk;
 pub use beta_likeness::BetaLikeness;
@@ -144,12 +144,12 @@ pub trait TableCriterion: Send + Sync + fmt::Debug {
 pub enum ModelError {
     /// There is no such model.
     #[error("unknown privacy model `{name}`{help}; models are {NAMES}")]
-    #[coded("privacy.model", "未知的隐私模型 `{name}`{}；可选：{NAMES}", recall(help))]
+    #[coded("privacy.model", "未知的隐私模型 `{name}`{help}；可选：{NAMES}")]
     Unknown {
         /// The unknown name.
         name: String,
         /// A suggestion, or an empty text.
-        help: String,
+        help: Message,
     },
     /// A parameter is missing or wrong.
     #[error("`{name}` takes {expected}, as in `{example}`")]
@@ -425,7 +425,7 @@ impl FromStr for Model {
         };
         let Some(entry) = MODELS.iter().find(|entry| entry.name == name) else {
             let help = crate::did_you_mean(name, MODELS.iter().map(|entry| entry.name));
-            let help = Message::verbatim("").with_help(help).into();
+            let help = Message::verbatim("").with_help(help);
             return Err(ModelError::Unknown { name: name.to_owned(), help });
         };
         let kind = (entry.read)(parameter.trim()).ok_or(ModelError::Parameter {

@@ -2,6 +2,7 @@
 //! figures, but no value.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_words::Words;
 use serde::{Deserialize, Serialize};
 
 /// The result of the search for a table.
@@ -22,7 +23,7 @@ pub enum SearchResult {
         best: Option<u64>,
     },
     /// The table or the plan cannot be searched.
-    Impossible { reason: String },
+    Impossible { reason: Words },
 }
 
 /// The best transformation.
