@@ -2,7 +2,7 @@
 
 use std::io::{Error, ErrorKind};
 
-use crate::{Coded, Message, recall};
+use crate::{Coded, Message};
 
 /// Wraps an error for an interface that returns `io::Error`, keeping its code and translation.
 pub fn io_error(error: impl Coded) -> Error {
@@ -51,7 +51,7 @@ fn detail(error: &Error) -> String {
     match (known, error.raw_os_error()) {
         (Some((_, chinese)), _) => (*chinese).to_owned(),
         (None, Some(number)) => format!("系统错误码 {number}"),
-        (None, None) => recall(&text).text.zh,
+        (None, None) => text,
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use medveil_errors::{Coded, Message, message, phrase, recall};
+use medveil_errors::{Coded, Message, message, phrase};
 
 use crate::action::{ParameterError, Refusal};
 use crate::csv::encoding::InvalidByte;
@@ -151,8 +151,8 @@ pub enum Trouble {
     NoHeading,
     /// A Parquet file that the library refuses.
     #[error("not a readable Parquet file: {0}")]
-    #[coded("parquet.invalid", "无法读取 Parquet 文件：{}", recall(_0))]
-    Parquet(String),
+    #[coded("parquet.invalid", "无法读取 Parquet 文件：{_0}")]
+    Parquet(Message),
     /// A column type that no action can read.
     #[error("columns of type {0} are not supported; flatten the column first")]
     #[coded("parquet.type", "不支持 {_0} 类型的列；请先将该列展开")]
@@ -163,12 +163,12 @@ pub enum Trouble {
     Fit(String),
     /// The plan names a column that doesn't exist.
     #[error("no column is called `{name}`{help}")]
-    #[coded("table.no_column", "没有名为 `{name}` 的列{}", recall(help))]
+    #[coded("table.no_column", "没有名为 `{name}` 的列{help}")]
     NoColumn {
         /// The name in the plan.
         name: String,
         /// A suggestion, or an empty text.
-        help: String,
+        help: Message,
     },
     /// An action needs the patient, but no column names one.
     #[error("action `{action}` needs a patient column; name it in the plan: subject = \"...\"")]

@@ -7,7 +7,7 @@
 //! Source: FHIRPath Normative Release (ANSI/HL7 NMN R1-2020), clauses 2 (navigation), 4.1
 //! (literals) and 6.8 (precedence). `implies`, `~` and variables such as `%resource` are left out.
 
-use medveil_errors::{Coded, recall, term};
+use medveil_errors::{Coded, Message, phrase};
 
 /// A part of an expression.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,12 +110,12 @@ pub struct SyntaxError {
 pub enum SyntaxFault {
     /// Something else is expected here.
     #[error("expected {expected}, found {found}")]
-    #[coded("plan.expression", "此处应为{}，实际为{}", recall(expected), recall(found))]
+    #[coded("plan.expression", "此处应为{expected}，实际为{found}")]
     Expected {
         /// The part that is expected.
-        expected: &'static str,
+        expected: Message,
         /// The part that is there.
-        found: String,
+        found: Message,
     },
     /// More nesting than any sensible expression has.
     #[error("nested too deep")]
@@ -140,25 +140,25 @@ pub fn parse(text: &str) -> Result<Node, SyntaxError> {
     let node = parser.operation(0)?;
     match parser.peek() {
         None => Ok(node),
-        Some(_) => Err(parser.expected(term("an operator or the end", "运算符或表达式结尾"))),
+        Some(_) => Err(parser.expected(phrase!("an operator or the end", "运算符或表达式结尾"))),
     }
 }
 
 impl Node {
     /// The name of this part in messages.
-    pub fn found(&self) -> String {
+    pub fn found(&self) -> Message {
         match &self.form {
-            Form::This => "`$this`".to_owned(),
-            Form::Nothing => "`{}`".to_owned(),
-            Form::Boolean(truth) => format!("`{truth}`"),
-            Form::Number(digits) => format!("`{digits}`"),
-            Form::Text(text) => format!("`'{text}'`"),
-            Form::Date(date) => format!("`@{date}`"),
-            Form::Name(_, name) => format!("`{name}`"),
-            Form::Call(_, name, _) => format!("`{name}(..)`"),
-            Form::Item(..) => term("an index", "下标").to_owned(),
-            Form::Negative(_) => term("a negative number", "负数").to_owned(),
-            Form::Operation(operator, _) => format!("`{}`", operator.sign()),
+            Form::This => in_backticks("$this"),
+            Form::Nothing => in_backticks("{}"),
+            Form::Boolean(truth) => in_backticks(truth),
+            Form::Number(digits) => in_backticks(digits),
+            Form::Text(text) => in_backticks(format!("'{text}'")),
+            Form::Date(date) => in_backticks(format!("@{date}")),
+            Form::Name(_, name) => in_backticks(name),
+            Form::Call(_, name, _) => in_backticks(format!("{name}(..)")),
+            Form::Item(..) => phrase!("an index", "下标"),
+            Form::Negative(_) => phrase!("a negative number", "负数"),
+            Form::Operation(operator, _) => in_backticks(operator.sign()),
         }
     }
 }
@@ -187,15 +187,20 @@ enum Token {
 }
 
 impl Token {
-    fn found(&self) -> String {
+    fn found(&self) -> Message {
         match self {
-            Token::This => "`$this`".to_owned(),
-            Token::Word(text) | Token::Number(text) => format!("`{text}`"),
-            Token::Text(text) => format!("`'{text}'`"),
-            Token::Date(date) => format!("`@{date}`"),
-            Token::Sign(sign) => format!("`{sign}`"),
+            Token::This => in_backticks("$this"),
+            Token::Word(text) | Token::Number(text) => in_backticks(text),
+            Token::Text(text) => in_backticks(format!("'{text}'")),
+            Token::Date(date) => in_backticks(format!("@{date}")),
+            Token::Sign(sign) => in_backticks(sign),
         }
     }
+}
+
+/// A part of an expression, for a message.
+fn in_backticks(part: impl std::fmt::Display) -> Message {
+    Message::verbatim(format_args!("`{part}`"))
 }
 
 /// The signs of the language, the longest first.
@@ -214,7 +219,7 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, SyntaxError> {
         let run = |from: usize, accept: &dyn Fn(char) -> bool| {
             letters[from..].iter().take_while(|c| accept(**c)).count() + from
         };
-        let expected = |expected: &'static str, found: String| SyntaxError {
+        let expected = |expected: Message, found: Message| SyntaxError {
             column: start + 1,
             fault: SyntaxFault::Expected { expected, found },
         };
@@ -226,8 +231,8 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, SyntaxError> {
             '\'' | '"' => {
                 let (text, after) = quoted(&letters, at).ok_or_else(|| {
                     expected(
-                        term("the closing quote", "结束引号"),
-                        term("the end", "表达式结尾").to_owned(),
+                        phrase!("the closing quote", "结束引号"),
+                        phrase!("the end", "表达式结尾"),
                     )
                 })?;
                 at = after;
@@ -244,7 +249,7 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, SyntaxError> {
                 at = run(at + 1, &|c| c.is_ascii_alphanumeric());
                 let name: String = letters[start..at].iter().collect();
                 if name != "$this" {
-                    return Err(expected("`$this`", format!("`{name}`")));
+                    return Err(expected(in_backticks("$this"), in_backticks(name)));
                 }
                 Token::This
             }
@@ -268,8 +273,8 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, SyntaxError> {
                 let sign = SIGNS.into_iter().find(stands);
                 let sign = sign.ok_or_else(|| {
                     expected(
-                        term("a name, a value or an operator", "名称、值或运算符"),
-                        format!("`{c}`"),
+                        phrase!("a name, a value or an operator", "名称、值或运算符"),
+                        in_backticks(c),
                     )
                 })?;
                 at += sign.len();
@@ -384,7 +389,7 @@ impl Parser {
                 node = self.named(Some(node))?;
             } else if self.take("[") {
                 let index = self.operation(0)?;
-                self.expect("]", "`]`")?;
+                self.expect("]")?;
                 node = self.node(column, Form::Item(Box::new(node), Box::new(index)))?;
             } else {
                 return Ok(node);
@@ -406,15 +411,15 @@ impl Parser {
             Some(Token::Sign("(")) => {
                 self.at += 1;
                 let node = self.operation(0)?;
-                self.expect(")", "`)`")?;
+                self.expect(")")?;
                 return Ok(node);
             }
             Some(Token::Sign("{")) => {
                 self.at += 1;
-                self.expect("}", "`}`")?;
+                self.expect("}")?;
                 return self.node(column, Form::Nothing);
             }
-            _ => return Err(self.expected(term("a name or a value", "名称或值"))),
+            _ => return Err(self.expected(phrase!("a name or a value", "名称或值"))),
         };
         self.at += 1;
         self.node(column, form)
@@ -424,7 +429,7 @@ impl Parser {
     fn named(&mut self, on: Option<Node>) -> Result<Node, SyntaxError> {
         let column = self.column();
         let Some(Token::Word(name)) = self.peek().cloned() else {
-            return Err(self.expected(term("an element or a function", "元素或函数")));
+            return Err(self.expected(phrase!("an element or a function", "元素或函数")));
         };
         self.at += 1;
         let on = on.map(Box::new);
@@ -439,7 +444,7 @@ impl Parser {
                     break;
                 }
             }
-            self.expect(")", "`)`")?;
+            self.expect(")")?;
         }
         self.node(column, Form::Call(on, name, arguments))
     }
@@ -476,13 +481,12 @@ impl Parser {
         found
     }
 
-    fn expect(&mut self, sign: &str, expected: &'static str) -> Result<(), SyntaxError> {
-        if self.take(sign) { Ok(()) } else { Err(self.expected(expected)) }
+    fn expect(&mut self, sign: &str) -> Result<(), SyntaxError> {
+        if self.take(sign) { Ok(()) } else { Err(self.expected(in_backticks(sign))) }
     }
 
-    fn expected(&self, expected: &'static str) -> SyntaxError {
-        let found =
-            self.peek().map_or_else(|| term("the end", "表达式结尾").to_owned(), Token::found);
+    fn expected(&self, expected: Message) -> SyntaxError {
+        let found = self.peek().map_or_else(|| phrase!("the end", "表达式结尾"), Token::found);
         self.fault(SyntaxFault::Expected { expected, found })
     }
 
@@ -512,7 +516,7 @@ mod tests {
             Form::Operation(operator, parts) => {
                 format!("({})", all(parts, &format!(" {} ", operator.sign())))
             }
-            _ => node.found().trim_matches('`').to_owned(),
+            _ => node.found().to_string().trim_matches('`').to_owned(),
         }
     }
 

@@ -2,23 +2,20 @@
 //!
 //! **Internal:** users reach it through `medveil-deid`.
 //!
-//! Each format has a crate on top of this one, and `medveil-run` runs them over files. Applications
-//! use the stable paths in `medveil-deid`. Items that are hidden from the documentation serve the
-//! other crates of the workspace, and may change.
+//! Each format has a crate on top of this one, and `medveil-run` runs them over files.
 //!
 //! | modules | subject |
 //! |---|---|
 //! | [`plan`], [`fhirpath`], [`action`], [`hierarchy`] | rules, and what they do to a value |
 //! | [`study`], [`file_keys`], [`codes`], [`linked_codes`], [`reidentify`] | keys and pseudonyms |
 //! | [`detect`], [`extract`], [`known_list`], [`decisions`] | what a run knows about its input |
-//! | `needs` | the variables that a study needs, and their precisions |
-//! | `rules` | which version of each behaviour a run follows |
-//! | `input` | reads lists and settings files, and finds columns |
-//! | `identity` | which identifiers belong to one patient |
+//! | [`needs`] | the variables that a study needs, and their precisions |
+//! | [`input`] | reads lists and settings files, and finds columns |
+//! | [`identity`] | which identifiers belong to one patient |
 //! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
 //! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
-//! | `account` | what finally became of the values of each variable |
-//! | `content` | counts of the results, concepts and texts that a release lacks |
+//! | [`account`] | what finally became of the values of each variable |
+//! | [`content`] | counts of the results, concepts and texts that a release lacks |
 //! | [`receipt`], [`merkle`] | the proof that binds input, plan and output |
 
 #[macro_use]
@@ -59,7 +56,6 @@ pub mod record_set;
 pub mod reidentify;
 pub mod relabel;
 pub mod rounding;
-pub mod rules;
 mod sha256;
 mod sm3;
 pub mod study;

@@ -311,6 +311,7 @@ pub fn head_of_path(
 
 /// `[u8; 32]` as hexadecimal text.
 pub mod hex_hash {
+    use medveil_errors::{ThroughSerde, phrase};
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};
 
@@ -322,10 +323,10 @@ pub mod hex_hash {
         let text = String::deserialize(d)?;
         let mut hash = [0; 32];
         hex::decode_to_slice(&text, &mut hash).map_err(|_| {
-            D::Error::custom(medveil_errors::term(
+            D::Error::custom(ThroughSerde::from(phrase!(
                 "expected 64 hexadecimal digits",
                 "应为 64 位十六进制数字",
-            ))
+            )))
         })?;
         Ok(hash)
     }

@@ -24,38 +24,46 @@ use sha2::{Digest, Sha256};
 use crate::assess::{Earlier, Joined};
 use crate::code::calendar::Date;
 use crate::extract::Extract;
+use crate::identity::Precedent;
 use crate::job::{Counts, Side};
 use crate::merkle::{Builder, Hash, hex_hash};
 use crate::persons::PatientColumns;
 use crate::plan::{Plan, canonical};
-pub use crate::rules::repeats;
-use crate::rules::{self, Recorded};
 use crate::search::Searched;
 use crate::study::{MasterKey, Prf, Study, Suite};
 
 mod compact;
+mod earlier;
 
 /// The format's name, in the field `format`.
 pub const FORMAT: &str = "medveil-receipt-v1";
 
-/// The version of the engine in receipts. It also means the rules by which a release was made (see
-/// [`RULES`]).
-pub const ENGINE: &str = concat!("medveil ", env!("CARGO_PKG_VERSION"));
-
-/// The first version with the present rules. From that version on, the same data, plan, key and
-/// seed give the same release, with the same counts and figures.
+/// The name of the engine, in receipts and on the ledger. Programs with the same engine make the
+/// same release of the same data, plan, key and seed.
 ///
-/// If a change affects these results, even a correction, raise this to the version of the
-/// workspace. If that version has already been released, raise the version of the workspace first.
-/// If an older run then gives another result, its check names the version that can repeat it
-/// ([`repeats`]), and does not call the release false.
-pub const RULES: [u32; 3] = [0, 3, 0];
+/// A change to any result, even a correction, needs a new name: raise its last number. A release of
+/// another engine is never called false because this one comes to another result.
+pub const ENGINE: &str = "medveil 0.5.0-1";
+
+/// Whether this program gives the same results as `engine`. On a ledger, the name is a slug, with
+/// hyphens for spaces and points.
+pub fn repeats(engine: &str) -> bool {
+    let parts = |name| str::split(name, [' ', '.', '-']);
+    parts(engine).eq(parts(ENGINE))
+}
 
 /// The key for the commitment to the table of `--patients`, in the first file's part of `utility`.
 const ROSTER: &str = "patients_commitment";
 
 /// The key for the number of open questions about columns, in the same place.
 const OPEN_QUESTIONS: &str = "open_questions";
+
+/// The key for [`Receipt::precedent`], in the same place.
+const PRECEDENT: &str = "precedent";
+
+/// The key for how the input was read, in the same place, and the key of its one entry.
+const READING: &str = "rules";
+const AS_STORED: &str = "tables_as_stored";
 
 /// The key for [`Receipt::common_days`], in the same place.
 pub const COMMON_DAYS: &str = "common_days";
@@ -204,8 +212,12 @@ impl Draft<'_> {
             mac: [0; 32],
         };
         if let Some(file) = receipt.files.first() {
-            for (key, value) in rules::receipt_entries(self.plan, self.study) {
-                receipt.utility[&file.path][key] = value;
+            let entries = &mut receipt.utility[&file.path];
+            if let Some(as_stored) = self.study.reads_tables_as_stored() {
+                entries[READING][AS_STORED] = as_stored.into();
+            }
+            if self.study.precedent() != Precedent::default() {
+                entries[PRECEDENT] = serde_json::json!(self.study.precedent());
             }
         }
         let roster = self.study.roster_commitment(&self.output_leaf_key);
@@ -314,10 +326,9 @@ impl Receipt {
         text
     }
 
-    /// The plan, with the text model of the run.
+    /// The plan of the run.
     pub fn plan(&self) -> Result<Plan, ReceiptError> {
-        let plan = Plan::from_json(&self.plan.to_string()).map_err(ReceiptError::Plan)?;
-        Ok(plan.with_text_rules(rules::recorded_first_text_model(self.run_entries())))
+        Plan::from_json(&self.plan.to_string()).map_err(ReceiptError::Plan)
     }
 
     /// The part of `utility` that also holds the facts about the whole run.
@@ -351,7 +362,7 @@ impl Receipt {
     }
 
     /// The number of questions about columns that were open at the run. `None` if it asked none: it
-    /// had no tables, a complete schema, or rules before version 4.
+    /// had no tables, or a complete schema.
     pub fn open_questions(&self) -> Option<usize> {
         let open = self.utility[&self.files.first()?.path][OPEN_QUESTIONS].as_u64()?;
         usize::try_from(open).ok()
@@ -365,9 +376,13 @@ impl Receipt {
     /// The study for repeating the run, with its schema and the day for which ages were computed.
     pub fn study_of(&self, key: &MasterKey, seed: Option<[u8; 32]>) -> Study {
         let study = Study::new(key, &self.study, self.suite, seed)
-            .repeating(Recorded::read(&self.engine, self.run_entries()))
+            .following(self.precedent())
             .with_common_days(self.common_days())
             .with_committed_list(self.known_commitment.as_deref());
+        let study = match self.tables_as_stored() {
+            Some(as_stored) => study.reading_tables_as_stored(as_stored),
+            None => study,
+        };
         let study = match self.input_schema() {
             Some(schema) => study
                 .with_extract(Extract::fixed(schema).with_open_questions(self.open_questions())),
@@ -500,7 +515,7 @@ mod tests {
         Side::new(&tree, records, 10)
     }
 
-    fn receipt() -> Receipt {
+    pub(super) fn receipt() -> Receipt {
         let plan = Plan::from_json(PLAN).unwrap();
         let file = FileReceipt {
             path: "a.csv".into(),
@@ -542,14 +557,9 @@ mod tests {
     }
 
     #[test]
-    fn only_engines_of_the_same_rules_are_repeated() {
-        let [major, minor, patch] = RULES;
-        for engine in [ENGINE.to_owned(), format!("medveil-{major}-{minor}-{patch}")] {
-            assert!(repeats(&engine), "{engine}");
-        }
-        for engine in
-            ["medveil 0.1.0", "medveil-0-1-0", "medveil 999.0.0", "medveil", "other 0.2.0", ""]
-        {
+    fn only_this_engine_is_repeated() {
+        assert!(repeats(ENGINE) && repeats(&ENGINE.replace([' ', '.'], "-")));
+        for engine in ["medveil 0.4.0", "medveil-0-4-0", "medveil 0.5.0", "medveil", ""] {
             assert!(!repeats(engine), "{engine}");
         }
     }

@@ -35,7 +35,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
-use crate::assess::{Measurement, Recipient};
+use crate::assess::Recipient;
 use crate::code::calendar::Date;
 use crate::codes::CodeTable;
 use crate::decisions::Decisions;
@@ -47,9 +47,9 @@ use crate::kind::Kind;
 use crate::known_list::KnownList;
 use crate::linked_codes::{LinkedPatients, UsedCodes};
 use crate::needs::UnmetNeeds;
+use crate::plan::Plan;
 pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
 use crate::record_set::RecordSet;
-use crate::rules::Recorded;
 use crate::utility::Task;
 use crate::workload::WorkloadTrial;
 
@@ -203,7 +203,8 @@ pub struct Study {
     roster: Option<Arc<Roster>>,
     patients: Option<Arc<PatientIndex>>,
     crosswalk: Option<Arc<Crosswalk>>,
-    recorded: Recorded,
+    precedent: Precedent,
+    tables_as_stored: Option<bool>,
     common_days: Arc<BTreeSet<String>>,
     record_place: Option<RecordPlace>,
     register: Option<Sealed>,
@@ -211,7 +212,6 @@ pub struct Study {
     recipient: Recipient,
     handover: Arc<Mutex<Handover>>,
     delivery_terms: Arc<DeliveryTerms>,
-    measurement: Arc<Mutex<Option<Measurement>>>,
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
     unmet_needs: UnmetNeeds,
@@ -271,7 +271,8 @@ impl Study {
             roster: key.roster.clone(),
             patients: key.roster.as_deref().map(listed),
             crosswalk: None,
-            recorded: Recorded::default(),
+            precedent: Precedent::default(),
+            tables_as_stored: None,
             common_days: Arc::default(),
             record_place: None,
             register: None,
@@ -280,7 +281,6 @@ impl Study {
             recipient: Recipient::default(),
             handover: Arc::default(),
             unmet_needs: UnmetNeeds::default(),
-            measurement: Arc::default(),
             workload: None,
             image_review: None,
             is_registered: false,
@@ -294,7 +294,7 @@ impl Study {
         Study { decisions, ..self }
     }
 
-    /// Gives a run the schema of its input. Only a plan with `infer` uses it.
+    /// Gives a run the schema of its input.
     #[must_use]
     pub fn with_extract(self, extract: impl Into<Arc<Extract>>) -> Self {
         Study { extract: Some(extract.into()), ..self }
@@ -314,16 +314,6 @@ impl Study {
 
     pub fn recipient(&self) -> Recipient {
         self.recipient
-    }
-
-    /// A copy of the last run's measurement for `Document::new`, whose published arguments have no
-    /// other place for it. All other code uses the measurement that the run returns.
-    pub fn measurement(&self) -> Option<Measurement> {
-        self.measurement.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    pub fn set_measurement(&self, measurement: Option<Measurement>) {
-        *self.measurement.lock().unwrap_or_else(PoisonError::into_inner) = measurement;
     }
 
     pub fn handover(&self) -> Handover {
@@ -428,7 +418,7 @@ impl Study {
 
     /// The linked codes, if date shifts follow from them.
     pub(crate) fn shift_codes(&self) -> Option<&Arc<CodeTable>> {
-        self.codes.as_ref().filter(|_| self.shares_shifts)
+        self.codes.as_ref().filter(|_| self.shares_shifts && !self.precedent.local_shifts)
     }
 
     pub(crate) fn used_codes(&self) -> &Arc<UsedCodes> {
@@ -515,12 +505,18 @@ impl Study {
 
     #[must_use]
     pub fn following(mut self, precedent: Precedent) -> Self {
-        self.recorded.precedent = precedent;
+        self.precedent = precedent;
         self
     }
 
     pub fn precedent(&self) -> Precedent {
-        self.recorded.precedent
+        self.precedent
+    }
+
+    /// Whether a run links a patient's numbers across issuers and formats. The consortium's
+    /// pseudonyms are computed from the plain numbers.
+    pub fn links_numbers(&self, plan: &Plan) -> bool {
+        !self.precedent.unlinked && !plan.links()
     }
 
     #[must_use]
@@ -543,39 +539,26 @@ impl Study {
         self.record_place.as_ref()
     }
 
-    /// Refuses rules that list identifiers, unless an earlier version's run is only repeated.
+    /// Refuses rules that list identifiers, because the receipt publishes the plan.
     #[must_use]
     pub fn for_receipt(self) -> Self {
-        Study { publishes_plan: !self.recorded.allows_listed_identifiers(), ..self }
+        Study { publishes_plan: true, ..self }
     }
 
     pub(crate) fn publishes_plan(&self) -> bool {
         self.publishes_plan
     }
 
-    pub(crate) fn repeating(self, recorded: Recorded) -> Self {
-        Study { recorded, ..self }
-    }
-
-    pub(crate) fn recorded(&self) -> Recorded {
-        self.recorded
-    }
-
     /// Notes for the receipt whether the run reads tables as they are stored.
     #[must_use]
     pub fn reading_tables_as_stored(mut self, as_stored: bool) -> Self {
-        self.recorded.tables_as_stored = Some(as_stored);
+        self.tables_as_stored = Some(as_stored);
         self
     }
 
     /// Whether the run read its tables as they are stored, if its receipt tells.
     pub fn reads_tables_as_stored(&self) -> Option<bool> {
-        self.recorded.tables_as_stored
-    }
-
-    /// Whether local recoding hides omitted entries and keeps births before events.
-    pub fn recodes_omissions_and_births(&self) -> bool {
-        self.recorded.recodes_omissions_and_births()
+        self.tables_as_stored
     }
 }
 

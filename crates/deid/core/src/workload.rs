@@ -119,7 +119,7 @@ impl WorkloadTrial {
     }
 
     /// Describes the first task that ran on no table.
-    pub fn failure(&self) -> Option<String> {
+    pub fn failure(&self) -> Option<Message> {
         let state = self.state();
         self.tasks.iter().enumerate().find_map(|(index, task)| {
             let reason = match (state.outcomes.get(&index), &named_columns(task)[..]) {
@@ -136,15 +136,12 @@ impl WorkloadTrial {
                     Message::from(Words { en: names.join("` and `"), zh: names.join("`、`") })
                 ),
             };
-            Some(
-                message!(
-                    reason,
-                    "workload task {}: {reason}",
-                    "第 {} 项分析任务：{reason}",
-                    index + 1
-                )
-                .into(),
-            )
+            Some(message!(
+                reason,
+                "workload task {}: {reason}",
+                "第 {} 项分析任务：{reason}",
+                index + 1
+            ))
         })
     }
 

@@ -3,15 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::action::Change;
 use crate::job::Counts;
-use crate::plan::{Plan, Rule};
-use crate::rules::Rules;
+use crate::plan::Plan;
 
 /// What labels have made of the values that each rule released in the current file.
 pub struct Amendments {
     by_rule: Vec<Amended>,
-    is_complete: bool,
 }
 
 #[derive(Default)]
@@ -22,15 +19,7 @@ struct Amended {
 
 impl Amendments {
     pub fn new(plan: &Plan) -> Amendments {
-        Amendments {
-            by_rule: plan.rules.iter().map(|_| Amended::default()).collect(),
-            is_complete: Rules::of_plan(plan).keeps_values_true,
-        }
-    }
-
-    /// Whether coarsened values and withheld records count too. Receipts of rules 5 lack them.
-    pub fn is_complete(&self) -> bool {
-        self.is_complete
+        Amendments { by_rule: plan.rules.iter().map(|_| Amended::default()).collect() }
     }
 
     /// Compares the values of a record before and after its labels. Each comes with the place of
@@ -54,20 +43,15 @@ impl Amendments {
         }
     }
 
-    /// Makes the counts of a file final, and starts again from zero. `removes_dates` says whether
-    /// the labels remove all dates of events.
-    pub fn settle(&self, plan: &Plan, removes_dates: bool, rules: &mut [(Option<usize>, Counts)]) {
+    /// Makes the counts of a file final, and starts again from zero.
+    pub fn settle(&self, rules: &mut [(Option<usize>, Counts)]) {
         let amended = self.by_rule.iter().map(|Amended { changed, removed }| {
             [changed, removed].map(|count| count.swap(0, Ordering::Relaxed))
         });
         let amended = Vec::from_iter(amended);
         for (rule, counts) in rules {
             let Some(at) = *rule else { continue };
-            let [changed, removed] = match amended[at] {
-                both if self.is_complete => both,
-                _ if removes_dates && shifts_events(&plan.rules[at]) => [0, u64::MAX],
-                [_, removed] => [0, removed],
-            };
+            let [changed, removed] = amended[at];
             let of_changed = removed.min(counts.changed);
             let of_kept = (removed - of_changed).min(counts.kept);
             counts.changed -= of_changed;
@@ -79,11 +63,4 @@ impl Amendments {
             counts.changed += coarsened;
         }
     }
-}
-
-/// How rules 5 guess at the dates of withheld records.
-fn shifts_events(rule: &Rule) -> bool {
-    let place = rule.matcher.to_string().to_lowercase();
-    rule.action.method().change == Change::Shifted
-        && !(place.contains("birth") || place == "hl7 pid-7")
 }

@@ -9,7 +9,6 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use medveil_documents::Reading;
 use medveil_errors::Coded;
 use medveil_identifiers::kind_set::KindSet;
 use medveil_notes::{
@@ -174,12 +173,12 @@ impl CleanText {
         let name = Some(self.english_model.as_str()).filter(|name| !name.is_empty());
         name.map(EnglishModel::pinned)
             .transpose()
-            .map_err(|e| ParameterError(e.to_message().into()))
+            .map_err(|error| ParameterError(error.to_message()))
     }
 
     fn language(&self) -> Result<Option<&'static LanguageModel>, ParameterError> {
         let model = self.language_model.then(LanguageModel::installed).transpose();
-        model.map_err(|error| ParameterError(error.to_message().into()))
+        model.map_err(|error| ParameterError(error.to_message()))
     }
 }
 
@@ -200,10 +199,6 @@ impl Action for CleanText {
         Some(Box::new(CleanText { shifted_dates: Some(dates.clone()), ..self.clone() }))
     }
 
-    fn text_model(&self) -> Option<u8> {
-        Some(if self.rules.first_model { 1 } else { 2 })
-    }
-
     fn is_heuristic(&self) -> bool {
         true
     }
@@ -214,16 +209,12 @@ impl Action for CleanText {
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
         let language = self.language()?;
-        let model = if self.rules.first_model { Model::first() } else { Model::built_in() };
         let mut kept = self.keep.clone();
-        let TextRules { keeps_ages, reads_records, hidden, .. } = self.rules;
+        let TextRules { keeps_ages, hidden, .. } = self.rules;
         kept.extend((keeps_ages && !hidden.contains(Kind::Age)).then_some(Kind::Age));
-        let cleaner = Cleaner::new(model, self.caution).with_language_model(language);
-        let cleaner = cleaner.with_corrections(self.rules.is_corrected);
-        let cleaner = cleaner.with_informal_forms(reads_records).with_demographics(hidden);
-        let cleaner = cleaner.with_coordinates(self.rules.finds_coordinates);
-        let cleaner = cleaner.with_clinical_facts(self.rules.keeps_facts);
-        let cleaner = cleaner.with_garbled_lines(self.rules.finds_garbled_lines);
+        let cleaner = Cleaner::new(Model::built_in(), self.caution)
+            .with_language_model(language)
+            .with_demographics(hidden);
         let shifted = self.shifted_dates.as_ref();
         let shift = shifted.map_or_else(|| json!({}), |dates| dates.parameters.clone());
         let dates = match self.rules.shift {
@@ -233,10 +224,8 @@ impl Action for CleanText {
         Ok(Box::new(TextCleaner {
             cleaner: cleaner.with_english_model(self.english()?).except_kinds(&kept),
             surrogates: self.stand_ins == StandInStyle::Surrogates,
-            reads_records,
             hidden,
             prf: site.study.prf(&["clean-text"]),
-            reading: Reading::new(self.rules.is_corrected),
             common_days: shifted.map(|dates| Arc::clone(&dates.common)),
             withheld_days: site
                 .study
@@ -256,10 +245,8 @@ impl Action for CleanText {
 struct TextCleaner {
     cleaner: Cleaner<'static>,
     surrogates: bool,
-    reads_records: bool,
     hidden: KindSet,
     prf: Prf,
-    reading: Reading,
     /// `Some` if dates are shifted even where other identifiers become tags.
     common_days: Option<Arc<BTreeSet<String>>>,
     /// The days that tables withhold as common, if the dates in a column of notes may be shifted.
@@ -275,7 +262,7 @@ struct TextCleaner {
 impl TextCleaner {
     /// Reduces RTF and escaped HTML to their text first. What cannot be read is removed.
     fn clean_formatted(&self, value: &str, cell: &Cell<'_>, out: &mut String) -> Effect {
-        let text = match medveil_documents::read_embedded(value, self.reading) {
+        let text = match medveil_documents::embedded_text(value) {
             None => return self.clean(value, cell, out),
             Some(Ok(text)) if !text.is_empty() => text,
             Some(_) => return Effect::Removed,
@@ -313,9 +300,7 @@ impl TextCleaner {
                 text.contains(medveil_identifiers::name::is_han),
                 &mut checked,
             );
-            if self.reading == Reading::Current {
-                checked.extend(rest[hit.span.clone()].matches(['\n', '\t']));
-            }
+            checked.extend(rest[hit.span.clone()].matches(['\n', '\t']));
             rest = &rest[hit.span.end..];
             let (file, record) = cell.record.origin();
             extract.notice(&file, &self.label, Notice::Residual(hit.kind), record);
@@ -384,9 +369,6 @@ impl TextCleaner {
     fn mentions(&self, text: &str, patient: &str, told: &[(Kind, String)]) -> Vec<Finding> {
         /// More values are those of a Bundle with many people.
         const MAX_TOLD: usize = 64;
-        if !self.reads_records {
-            return Vec::new();
-        }
         let stays = DEMOGRAPHICS.without(self.hidden).without(KindSet::of(&[Kind::BirthDate]));
         let records: Vec<PatientRecord<'_>> = self.records_of(patient).collect();
         let days = Days(records.iter().fold(0, |days, record| days | record.days().0));

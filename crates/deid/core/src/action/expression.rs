@@ -15,7 +15,7 @@
 use std::cmp::Ordering;
 use std::fmt;
 
-use medveil_errors::{Coded, Message, message, recall};
+use medveil_errors::{Coded, Message, message};
 use medveil_identifiers::decimal::Decimal;
 use regex::Regex;
 
@@ -458,7 +458,7 @@ impl Node {
                     "plan.expression",
                     "{} cannot be named here: a condition sees only `$this`",
                     "此处不能使用{}：条件只能访问 `$this`",
-                    recall(&found)
+                    found
                 ));
             }
         })

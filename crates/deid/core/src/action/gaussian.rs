@@ -66,7 +66,7 @@ pub(super) const METHOD: Method = Method {
 impl Gaussian {
     fn mechanism(&self) -> Result<GaussianMechanism, ParameterError> {
         GaussianMechanism::new(self.epsilon, self.delta, self.lower, self.upper, self.decimals)
-            .map_err(|error| ParameterError(error.to_message().into()))
+            .map_err(|error| ParameterError(error.to_message()))
     }
 }
 

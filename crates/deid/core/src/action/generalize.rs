@@ -40,7 +40,6 @@ use super::{
 use crate::code::calendar::{Date, Precision};
 use crate::code::{address, icd10, postcode, us_state, zip3};
 use crate::kind::{Kind, Text};
-use crate::rules::Rules;
 
 /// Replaces a value by its class.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -56,8 +55,6 @@ pub struct Generalize {
     other: Option<String>,
     as_needed: bool,
     life_stages: bool,
-    #[serde(skip)]
-    guards_fields: bool,
 }
 
 impl Default for Generalize {
@@ -73,7 +70,6 @@ impl Default for Generalize {
             other: None,
             as_needed: false,
             life_stages: false,
-            guards_fields: false,
         }
     }
 }
@@ -417,15 +413,11 @@ impl Action for Generalize {
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
         crate::identity::inline::check(site, self.map.keys().map(String::as_str))?;
         let as_of = super::day_of_reckoning("as-of", &self.as_of, site.study)?;
-        let may_hold_towns = self.guards_fields && !place::holds_states(site.label);
+        let may_hold_towns = !place::holds_states(site.label);
         Ok(Box::new(match self.generalizer(site.kind, as_of)? {
             Generalizer::Division(level) if may_hold_towns => Generalizer::Locality(level),
             other => other,
         }))
-    }
-
-    fn under(&self, rules: Rules) -> Option<Box<dyn Action>> {
-        Some(Box::new(Generalize { guards_fields: rules.records.guards_fields, ..self.clone() }))
     }
 }
 
@@ -675,7 +667,7 @@ mod tests {
 
     #[test]
     fn contradicting_parameters_are_refused() {
-        let fault = |value| (METHOD.parse)(value).unwrap_err().0;
+        let fault = |value| (METHOD.parse)(value).unwrap_err().to_string();
         assert!(fault(json!({})).contains("set `to`"));
         assert!(fault(json!({ "to": "galaxy" })).contains("`to` must be"));
         assert!(fault(json!({ "to": "year", "map": { "a": "b" } })).contains("mutually exclusive"));

@@ -1,10 +1,8 @@
-//! The action `infer`: the run infers the schema of its tables, and judges unknown columns by their
-//! values.
+//! The action `infer`: decides about the columns that no other rule names, by their values.
 //!
 //! Its rule comes last, wherever it stands. Outside a run there is no schema, and it releases
-//! nothing.
+//! nothing. It also carries what a contract or a study adds to a plan.
 
-use medveil_errors::message;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -14,13 +12,13 @@ use super::{
 };
 use crate::kind::Text;
 use crate::needs::{Calendar, Needs};
-use crate::plan::Unmatched;
-use crate::rules::{self, NEWEST, OLDEST, UNSTATED};
+use crate::plan::{Match, Plan, Rule, Unmatched};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 struct Infer {
     content: Unmatched,
+    /// Nothing reads it, but it is part of the digests that contracts and receipts name.
     rules: u32,
     confirmed: bool,
     finest_calendar: Option<Calendar>,
@@ -31,7 +29,7 @@ impl Default for Infer {
     fn default() -> Self {
         Infer {
             content: Unmatched::Drop,
-            rules: UNSTATED,
+            rules: 3,
             confirmed: false,
             finest_calendar: None,
             needs: None,
@@ -43,8 +41,8 @@ pub(crate) const METHOD: Method = Method {
     name: "infer",
     title: None,
     summary: Text {
-        en: "infers the schema of all tables, and decides about columns that no other rule names",
-        zh: "推断所有表的结构，并处理其他规则未涉及的列",
+        en: "decides about columns that no other rule names",
+        zh: "处理其他规则未涉及的列",
     },
     parameters: &[
         Parameter {
@@ -58,11 +56,11 @@ pub(crate) const METHOD: Method = Method {
         },
         Parameter {
             name: "rules",
-            shape: Shape::Integer(OLDEST as i64, NEWEST as i64),
+            shape: Shape::Integer(2, 6),
             default: Some("3"),
             doc: Text {
-                en: "the version of the rules; new plans should state 6, and 2 infers nothing",
-                zh: "规则版本；新方案应写 6，写 2 则不做推断",
+                en: "only part of the digest of plans that state it; leave it out of new plans",
+                zh: "仅计入已写明此项的方案的摘要；新方案无需填写",
             },
         },
         Parameter {
@@ -108,37 +106,57 @@ pub(crate) const METHOD: Method = Method {
 
 fn parse(value: Value) -> Result<Box<dyn Action>, ParameterError> {
     let infer: Infer = super::parameters(value)?;
-    if !rules::is_known(infer.rules) {
-        let message = message!(
-            "plan.parameter",
-            "`rules` must be from {OLDEST} to {NEWEST} in this version of Medveil",
-            "在当前版本的 Medveil 中，`rules` 须在 {OLDEST} 到 {NEWEST} 之间"
-        );
-        return Err(ParameterError(message.into()));
-    }
-    if infer.confirmed && !rules::can_confirm(infer.rules) {
-        let message = message!(
-            "plan.parameter",
-            "`confirmed` needs newer rules; state `rules = {NEWEST}`",
-            "`confirmed` 需要较新的规则版本；请写明 `rules = {NEWEST}`"
-        );
-        return Err(ParameterError(message.into()));
+    if !(2..=6).contains(&infer.rules) {
+        return Err(invalid_parameter!(
+            "`rules` selects nothing; remove it",
+            "`rules` 不再起作用；请将其删除"
+        ));
     }
     Ok(Box::new(infer))
 }
 
-/// An `infer` action with this value of `confirmed`; `None` if its rules do not allow that.
-pub(crate) fn with_confirmed(infer: &dyn Action, confirmed: bool) -> Option<Box<dyn Action>> {
-    let mut parameters = infer.parameters();
-    parameters["confirmed"] = confirmed.into();
-    parse(parameters).ok()
+impl Plan {
+    /// The plan with or without the demand for a [confirmed](Plan::requires_confirmed) dictionary.
+    #[must_use]
+    pub fn requiring_confirmed(self, confirmed: bool) -> Plan {
+        self.with_infer(|infer| Infer { confirmed, ..infer })
+    }
+
+    /// The plan with these needs in its text.
+    pub(crate) fn stating_needs(self, needs: &Needs) -> Plan {
+        let needs = Some(needs).filter(|needs| !needs.is_empty());
+        self.with_infer(|infer| Infer { needs: needs.cloned(), ..infer })
+    }
+
+    /// Edits the `infer` rules. A plan without one gets one for as long as it has a setting to
+    /// carry, so that undoing an edit restores the digest.
+    fn with_infer(mut self, edit: impl Fn(Infer) -> Infer) -> Plan {
+        if !self.rules.iter().any(Rule::infers) {
+            let added = Rule {
+                matcher: Match::Column("*".to_owned()),
+                action: Box::new(Infer::default()),
+                source: Some(ADDED.to_owned()),
+            };
+            // Reading the plan derives the rules of its needs again, and puts them after this one.
+            let last_written = self.rules.iter().rposition(|rule| rule.need().is_none());
+            self.rules.insert(last_written.map_or(0, |at| at + 1), added);
+        }
+        self.rules.retain_mut(|rule| {
+            if !rule.infers() {
+                return true;
+            }
+            let own = super::parameters(rule.action.parameters());
+            let edited = edit(own.expect("its own parameters are valid"));
+            let is_idle = edited == Infer::default() && rule.source.as_deref() == Some(ADDED);
+            rule.action = Box::new(edited);
+            !is_idle
+        });
+        self
+    }
 }
 
-/// An `infer` action that carries these needs.
-pub(crate) fn with_needs(infer: &dyn Action, needs: Needs) -> Box<dyn Action> {
-    let infer: Infer = super::parameters(infer.parameters()).expect("its own parameters are valid");
-    Box::new(Infer { needs: Some(needs).filter(|needs| !needs.is_empty()), ..infer })
-}
+/// The source of an `infer` rule that the plan's author did not write.
+const ADDED: &str = "settings of the study";
 
 impl Action for Infer {
     fn method(&self) -> &'static Method {
@@ -147,10 +165,6 @@ impl Action for Infer {
 
     fn parameters(&self) -> Value {
         super::beyond_default(self)
-    }
-
-    fn rules_version(&self) -> Option<u32> {
-        Some(self.rules)
     }
 
     fn needs(&self) -> Option<&Needs> {

@@ -49,7 +49,7 @@ pub(super) const METHOD: Method = Method {
 impl Laplace {
     fn mechanism(&self) -> Result<LaplaceMechanism, ParameterError> {
         LaplaceMechanism::new(self.epsilon, self.lower, self.upper, self.decimals)
-            .map_err(|error| ParameterError(error.to_message().into()))
+            .map_err(|error| ParameterError(error.to_message()))
     }
 }
 

@@ -16,7 +16,7 @@ use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_errors::{Coded, parser_error, recall};
+use medveil_errors::{Coded, Message, parser_error};
 use medveil_identifiers::decimal::{Decimal, DecimalError};
 use serde_json::{Number, Value};
 
@@ -261,8 +261,8 @@ pub enum Shape {
 /// The reason why the parameters of an action are refused.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error("{0}")]
-#[coded(recall(_0).or_code("plan.parameter"))]
-pub struct ParameterError(pub String);
+#[coded(_0.clone().or_code("plan.parameter"))]
+pub struct ParameterError(pub Message);
 
 /// An action with its parameters. It is data, and can be compared by its JSON form.
 pub trait Action: fmt::Debug + Send + Sync {
@@ -337,21 +337,6 @@ pub trait Action: fmt::Debug + Send + Sync {
 
     /// For an action that cleans text: the same, but it shifts dates in place of hiding them.
     fn with_shifted_dates(&self, _dates: &ShiftedDates) -> Option<Box<dyn Action>> {
-        None
-    }
-
-    /// The same action under a plan with these rules, if they change it.
-    fn under(&self, _rules: crate::rules::Rules) -> Option<Box<dyn Action>> {
-        None
-    }
-
-    /// The version of the rules that it selects for its plan, if it does.
-    fn rules_version(&self) -> Option<u32> {
-        None
-    }
-
-    /// The version of the model with which it cleans text, if it does.
-    fn text_model(&self) -> Option<u8> {
         None
     }
 
@@ -691,8 +676,7 @@ impl From<DecimalError> for Refusal {
 pub(crate) fn parameters<T: serde::de::DeserializeOwned>(
     value: Value,
 ) -> Result<T, ParameterError> {
-    serde_json::from_value(value)
-        .map_err(|error| ParameterError(parser_error(&error.to_string()).into()))
+    serde_json::from_value(value).map_err(|error| ParameterError(parser_error(&error.to_string())))
 }
 
 /// The number of a plan as it is written there (`0.1` is a tenth), without zeros at its end.

@@ -36,7 +36,6 @@ use super::{
 use crate::codes::{CodeTable, stretch};
 use crate::kind::{Kind, Text};
 use crate::linked_codes::{UsedCodes, digests};
-use crate::rules::Rules;
 use crate::study::{Prf, RecentPrf};
 
 mod reversible;
@@ -57,9 +56,6 @@ pub struct Pseudonymize {
     namespace: Option<String>,
     codes: Codes,
     linkage: Linkage,
-    /// Whether a UID gets the new UID that it has in images, so that tables still refer to them.
-    #[serde(skip)]
-    renumbers_uids: bool,
 }
 
 /// The hospitals in which a patient has the same pseudonym.
@@ -107,7 +103,6 @@ impl Default for Pseudonymize {
             namespace: None,
             codes: Codes::Keyed,
             linkage: Linkage::Local,
-            renumbers_uids: false,
         }
     }
 }
@@ -274,14 +269,6 @@ impl Action for Pseudonymize {
         self.reversible
     }
 
-    fn under(&self, rules: Rules) -> Option<Box<dyn Action>> {
-        // A plan that sets parameters has chosen the form of its pseudonyms.
-        if !rules.records.renumbers_uids || *self != Pseudonymize::default() {
-            return None;
-        }
-        Some(Box::new(Pseudonymize { renumbers_uids: true, ..self.clone() }))
-    }
-
     fn pseudonyms(&self) -> Option<Pseudonyms> {
         Some(Pseudonyms {
             random: self.codes == Codes::Random,
@@ -309,7 +296,7 @@ impl Action for Pseudonymize {
                 "{what} are kept in a table beside a key file: give --key FILE",
                 "{what}保存在密钥文件旁的对照表中；请提供 --key FILE"
             );
-            site.study.codes().cloned().ok_or_else(|| ParameterError(missing.into()))
+            site.study.codes().cloned().ok_or_else(|| ParameterError(missing))
         };
         let local = || site.study.prf(&["pseudonym", namespace, scope]);
         let (origin, prf) = match (self.linkage, self.codes) {
@@ -325,6 +312,9 @@ impl Action for Pseudonymize {
                 )
             }
         };
+        // A UID gets the new UID that it has in images, so that tables still refer to them. A plan
+        // that sets parameters has chosen the form of its pseudonyms.
+        let renumbers_uids = *self == Pseudonymize::default() && !site.study.precedent().plain_uids;
         Ok(Box::new(Pseudonymizer {
             origin,
             prf: RecentPrf::new(prf),
@@ -336,7 +326,7 @@ impl Action for Pseudonymize {
             length: self.length,
             prefix: self.prefix.clone(),
             merged: (self.bits() < Merged::BITS).then(Merged::default),
-            uids: self.renumbers_uids.then(|| NewUid {}.prepare(site)).transpose()?,
+            uids: renumbers_uids.then(|| NewUid {}.prepare(site)).transpose()?,
         }))
     }
 
@@ -650,12 +640,12 @@ mod tests {
         };
         assert_ne!(code(Some(1)).unwrap(), code(Some(2)).unwrap());
         assert_eq!(code(Some(1)).unwrap().len(), 16);
-        assert!(code(None).unwrap_err().0.contains("--key"));
+        assert!(code(None).unwrap_err().to_string().contains("--key"));
     }
 
     #[test]
     fn bad_parameters_are_refused_by_name() {
-        let parse = |value| (METHOD.parse)(value).unwrap_err().0;
+        let parse = |value| (METHOD.parse)(value).unwrap_err().to_string();
         assert!(parse(json!({ "length": 4 })).contains("length"));
         assert!(parse(json!({ "reversible": true, "alphabet": "hex" })).contains("alphabet"));
         assert!(parse(json!({ "reversible": true, "codes": "random" })).contains("reversible"));

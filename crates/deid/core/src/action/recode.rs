@@ -91,15 +91,12 @@ impl Recode {
     fn compile(&self) -> Result<Vec<(Expression, Expression)>, ParameterError> {
         let parse = |i: usize, name: &str, text: &str| {
             Expression::parse(text).map_err(|error| {
-                ParameterError(
-                    message!(
-                        error,
-                        "case {}, `{name}`: {error}",
-                        "第 {} 个分支的 `{name}`：{error}",
-                        i + 1
-                    )
-                    .into(),
-                )
+                ParameterError(message!(
+                    error,
+                    "case {}, `{name}`: {error}",
+                    "第 {} 个分支的 `{name}`：{error}",
+                    i + 1
+                ))
             })
         };
         let case = |(i, case): (usize, &Case)| {

@@ -14,7 +14,7 @@
 //! time with seconds distinguishes a visit from all others.
 //!
 //! A placeholder, such as 9999-12-31, stays as it is. A year or a month alone moves as its middle
-//! day does. Plans before rules 5 shift the one and refuse the other.
+//! day does.
 //!
 //! With `truncate`, a date is removed if it lands near an end of the extract's [`Period`].
 
@@ -30,12 +30,11 @@ use super::{
     Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
     Site, Tagged, Takes, Transform,
 };
-use crate::code::calendar::{Date, Precision};
+use crate::code::calendar::Date;
 use crate::codes::CodeTable;
 use crate::extract::Extract;
 use crate::kind::{Kind, Text};
 use crate::linked_codes::digests;
-use crate::rules::Rules;
 use crate::study::{Prf, RecentPrf, Suite};
 
 /// Moves dates by the patient's offset.
@@ -46,27 +45,18 @@ pub struct ShiftDate {
     keep_weekday: bool,
     keep_time: bool,
     truncate: bool,
-    /// Whether it knows placeholders and partial dates.
-    #[serde(skip)]
-    reads_every_date: bool,
 }
 
 impl ShiftDate {
     /// The shift with the settings of a plan's [common shift](crate::plan::Plan::common_shift).
     pub(crate) fn from_action(action: &dyn Action) -> Option<ShiftDate> {
-        Some(ShiftDate { reads_every_date: true, ..super::parameters(action.parameters()).ok()? })
+        super::parameters(action.parameters()).ok()
     }
 }
 
 impl Default for ShiftDate {
     fn default() -> Self {
-        ShiftDate {
-            max_days: 365,
-            keep_weekday: false,
-            keep_time: true,
-            truncate: false,
-            reads_every_date: false,
-        }
+        ShiftDate { max_days: 365, keep_weekday: false, keep_time: true, truncate: false }
     }
 }
 
@@ -107,9 +97,8 @@ pub(super) const METHOD: Method = Method {
             default: Some("false"),
             doc: Text {
                 en: "remove dates that land near either end of the tables' period, unless most \
-                     would go; needs an `infer` rule",
-                zh: "删除平移后靠近表格数据起止时间的日期（若将删除大半则不截断）；\
-                     需要 `infer` 规则",
+                     would go",
+                zh: "删除平移后靠近表格数据起止时间的日期（若将删除大半则不截断）",
             },
         },
     ],
@@ -146,10 +135,6 @@ impl Action for ShiftDate {
         super::beyond_default(self)
     }
 
-    fn under(&self, rules: Rules) -> Option<Box<dyn Action>> {
-        Some(Box::new(ShiftDate { reads_every_date: rules.shifts_every_date, ..*self }))
-    }
-
     fn truncation(&self) -> Option<i32> {
         self.truncate.then_some(self.max_days as i32)
     }
@@ -168,7 +153,6 @@ impl Action for ShiftDate {
             max_days: u64::from(self.max_days),
             keep_weekday: self.keep_weekday,
             keep_time: self.keep_time,
-            reads_every_date: self.reads_every_date,
             period: period.filter(|_| self.truncate && site.kind != Some(Kind::BirthDate)),
         }))
     }
@@ -182,7 +166,6 @@ struct Shifter {
     max_days: u64,
     keep_weekday: bool,
     keep_time: bool,
-    reads_every_date: bool,
     period: Option<Period>,
 }
 
@@ -284,11 +267,8 @@ impl Tagged for Shifter {
         }
         let text = cell.value.text();
         let date = Date::parse(&text).ok_or(Refusal::NotADate)?;
-        if self.reads_every_date && is_placeholder(date.date) {
+        if is_placeholder(date.date) {
             return Ok(Effect::Kept);
-        }
-        if !self.reads_every_date && date.precision != Precision::Day {
-            return Err(Refusal::NotADate);
         }
         let offset = self.group_offset(cell).unwrap_or_else(|| self.offset(tag));
         if let Some(period) = self.period
@@ -436,7 +416,6 @@ mod tests {
             max_days: 7,
             keep_weekday: false,
             keep_time: true,
-            reads_every_date: true,
             period: None,
         };
         let mut counts = BTreeMap::new();
@@ -461,17 +440,8 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_day_is_refused() {
-        for value in [
-            "2023-02-30",
-            "spring",
-            "12345678",
-            "2024",
-            "2024-01",
-            "2024年1月",
-            "03/04/2024",
-            "2024-01-05 maybe",
-        ] {
+    fn what_is_no_date_is_refused() {
+        for value in ["2023-02-30", "spring", "12345678", "03/04/2024", "2024-01-05 maybe"] {
             assert_eq!(shift("s", "p", json!({}), value), Err(Refusal::NotADate), "{value}");
         }
     }
@@ -485,21 +455,30 @@ mod tests {
     }
 
     #[test]
-    fn shifts_beyond_the_calendar_are_refused() {
-        let refused = (0..20).filter(|p| {
-            let (first, last) = ("0001-01-01", "9999-12-31");
-            let at =
-                |value| shift("s", &p.to_string(), json!({}), value) == Err(Refusal::DateOverflow);
-            at(first) != at(last)
-        });
-        assert_eq!(refused.count(), 20);
+    fn a_year_or_a_month_moves_as_its_middle_day() {
+        for patient in (0..20).map(|number| number.to_string()) {
+            let shifted = |value| shift("s", &patient, json!({}), value).unwrap();
+            assert_eq!(shifted("2024-01"), shifted("2024-01-15")[..7]);
+            assert_eq!(shifted("2024"), shifted("2024-07-01")[..4]);
+        }
+    }
+
+    /// Everybody knows them, so a shifted one would give the patient's shift away.
+    #[test]
+    fn placeholders_and_the_ends_of_the_calendar_stay() {
+        for value in ["0001-01-01", "1900-01-01", "9999-12-31"] {
+            assert_eq!(shift("s", "p", json!({}), value).as_deref(), Ok(value));
+        }
     }
 
     #[test]
     fn parameters_out_of_range_are_refused() {
         for days in [0, 6, 3651] {
             assert!(
-                (METHOD.parse)(json!({ "max-days": days })).unwrap_err().0.contains("max-days")
+                (METHOD.parse)(json!({ "max-days": days }))
+                    .unwrap_err()
+                    .to_string()
+                    .contains("max-days")
             );
         }
     }

@@ -69,7 +69,7 @@ pub(super) const METHOD: Method = Method {
 impl SquareWave {
     fn mechanism(&self) -> Result<SquareWaveMechanism, ParameterError> {
         SquareWaveMechanism::new(self.epsilon, self.lower, self.upper, self.decimals, self.window)
-            .map_err(|error| ParameterError(error.to_message().into()))
+            .map_err(|error| ParameterError(error.to_message()))
     }
 }
 

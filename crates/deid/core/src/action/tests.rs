@@ -92,7 +92,7 @@ fn numbers_of_plans_are_what_the_plan_writes() {
     assert_eq!(of(serde_json::json!(10.0)), Ok("10".into()));
     assert_eq!(of(serde_json::json!(-5)), Ok("-5".into()));
     assert_eq!(of(serde_json::json!(1e-7)), Ok("0.0000001".into()));
-    assert!(of(serde_json::json!(1e300)).unwrap_err().0.contains("`step`"));
+    assert!(of(serde_json::json!(1e300)).unwrap_err().to_string().contains("`step`"));
 }
 
 #[test]
@@ -232,12 +232,13 @@ fn every_registered_parameter_is_the_one_that_is_read() {
             let value =
                 parameter.default.map_or(Value::Null, |text| serde_json::from_str(text).unwrap());
             if let Err(error) = (method.parse)(serde_json::json!({ parameter.name: value })) {
-                assert!(!error.0.contains("unknown field"), "{}: {error}", method.name);
+                assert!(!error.to_string().contains("unknown field"), "{}: {error}", method.name);
             }
         }
         let error = (method.parse)(serde_json::json!({ "no-such-parameter": 1 })).unwrap_err();
         assert!(
-            error.0.contains("no-such-parameter") || error.0.contains("missing"),
+            error.to_string().contains("no-such-parameter")
+                || error.to_string().contains("missing"),
             "{}: {error}",
             method.name
         );

@@ -37,7 +37,7 @@ pub struct Assessment {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<Risk>,
     /// The persons whom a recipient would find, if he knows the values that the plan says. `None`
-    /// if the plan doesn't say.
+    /// if the plan doesn't say, and until the whole release is [measured](super::Measurement).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub found: Option<Found>,
     /// The utility of the released table.

@@ -9,9 +9,8 @@
 //! Only for models that the assessment does not measure, the figures of the search count. The
 //! search has counted every class.
 
-use medveil_errors::recall;
 use medveil_words::{Words, counted, words};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use super::diversity::COUNTED;
 use super::threshold::{Level, convention};
@@ -102,7 +101,10 @@ pub enum Breach {
         best: Option<u64>,
     },
     /// The table could not be searched.
-    NotSearched { reason: String },
+    NotSearched {
+        #[serde(serialize_with = "in_english")]
+        reason: Words,
+    },
 }
 
 /// The verdict on a table.
@@ -391,12 +393,15 @@ impl Breach {
                      {zh}"
                 )
             }
-            Breach::NotSearched { reason } => {
-                let zh = Words::from(recall(reason)).zh;
-                words!("no generalisation was searched for: {reason}", "未能搜索泛化方案：{zh}")
+            Breach::NotSearched { reason: Words { en, zh } } => {
+                words!("no generalisation was searched for: {en}", "未能搜索泛化方案：{zh}")
             }
         }
     }
+}
+
+fn in_english<S: Serializer>(words: &Words, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&words.en)
 }
 
 fn share(part: u64, of: u64) -> f64 {

@@ -13,9 +13,6 @@ use std::sync::atomic::{AtomicU32, Ordering};
 pub struct Followed {
     before: Arc<Side>,
     after: Arc<Side>,
-    /// The thresholds for the search for persons. They apply to persons instead of classes, and to
-    /// looks instead of pairs.
-    search: Arc<Side>,
     /// The level of the sample of records for the utility figures.
     sample: Arc<AtomicU32>,
 }
@@ -44,21 +41,12 @@ impl Followed {
         self.after.levels()
     }
 
-    pub(super) fn search(&self) -> (u32, u32) {
-        let levels = self.search.levels();
-        (levels.classes, levels.pairs)
-    }
-
     pub(super) fn sample(&self) -> u32 {
         self.sample.load(Ordering::Relaxed)
     }
 
     pub(super) fn set_sample(&self, level: u32) {
         self.sample.store(level, Ordering::Relaxed);
-    }
-
-    pub(super) fn set_search(&self, (classes, pairs): (u32, u32)) {
-        self.search.set(Levels { classes, pairs });
     }
 
     pub(super) fn set(&self, before: Levels, after: Levels) {

@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
-use super::Found;
 use crate::account::Variable;
 use crate::plan::{Knows, Plan, ReleaseModel};
-use crate::rules::Rules;
 
 /// What a recipient knows about a patient whom they look for in a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -37,8 +36,7 @@ impl Knowledge {
             return Knowledge::NamedColumns;
         }
         // Anybody can get a public release, including whoever holds a patient's records.
-        let is_public = plan.head.release_model == ReleaseModel::Public;
-        if is_public && Rules::of_plan(plan).limits_measured_risk {
+        if plan.head.release_model == ReleaseModel::Public {
             return Knowledge::Everything;
         }
         match privacy.and_then(|privacy| privacy.knows) {
@@ -70,6 +68,17 @@ pub struct Grade {
     pub sought: u64,
     /// Whether these are all patients.
     pub complete: bool,
+}
+
+/// The figures of a [`Grade`] that a receipt states for each file.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
+pub struct Found {
+    /// The number of persons who were looked for.
+    pub sought: u64,
+    /// The share of persons who are found for certain.
+    pub certain: f64,
+    /// The share of persons who are found by picking one of the possible matches.
+    pub guess: f64,
 }
 
 impl Grade {
@@ -172,7 +181,7 @@ pub struct Measurement {
     pub patients: Option<PatientCount>,
     /// One entry for each analysis that the input allows.
     pub usefulness: Vec<LinkedFigure>,
-    /// What became of the needed, demographic and recoded variables. Empty before rules 6.
+    /// What became of the needed, demographic and recoded variables.
     pub variables: Vec<Variable>,
     /// Whether dates of events are released.
     pub has_dates: bool,

@@ -7,8 +7,7 @@
 //! # Modules
 //! - `classes`, `risk` and `diversity` compute the risk figures. `tally`, `groups` and
 //!   `fingerprint` count in bounded memory, and `followed` tells the threads what is still counted.
-//! - `measurement` has the risk of a whole release, which `medveil-risk` measures. `found` is the
-//!   estimate for one table that receipts of earlier rules contain.
+//! - `measurement` has the risk of a whole release, which `medveil-risk` measures.
 //! - `joined` and `views` join tables and releases. `population` takes the table as a sample.
 //! - `utility` computes the utility figures from a `sample`.
 //! - `check` compares the figures with the plan, and `threshold` has the usual limits. `assessment`
@@ -44,16 +43,12 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::action::Change;
 use crate::cell::{identity, is_same, text};
-use crate::code::calendar::Order;
-use crate::hierarchy::days_in;
 use crate::kind::Kind;
-use crate::rules::Rules;
 
 mod assessment;
 mod check;
 mod diversity;
 mod followed;
-mod found;
 mod identified;
 mod joined;
 mod measurement;
@@ -71,26 +66,22 @@ mod views;
 mod waiting;
 
 pub use assessment::Assessment;
-pub use check::{Breach, Evaluation, check, evaluate};
-pub use check::{level, measured_in_one_pass};
+pub use check::{Breach, Evaluation, check, evaluate, level, measured_in_one_pass};
 pub use followed::Followed;
 use followed::Levels;
-pub use found::{Found, Known};
-pub use found::{Search, Sighting, Target};
 pub use joined::{Earlier, EarlierRelease, Join, Joined, required_class};
 pub use measurement::{
-    Accuracy, Analysis, Grade, Knowledge, LinkedFigure, Measurement, PatientCount, Unconfirmed,
+    Accuracy, Analysis, Found, Grade, Knowledge, LinkedFigure, Measurement, PatientCount,
+    Unconfirmed,
 };
 pub use medveil_anonymity::classes::{Attack, Classes, Estimate};
 pub(crate) use medveil_anonymity::fingerprint::{self, SEED, both, push, spread};
 pub(crate) use medveil_anonymity::groups::Groups;
 pub(crate) use medveil_anonymity::tally::{self, FingerprintMap, Tally, under};
 pub(crate) use medveil_anonymity::threshold::cell_size;
-pub use overall::Basis;
-pub use overall::OverallRisk;
+pub use overall::{Basis, OverallRisk};
 pub use population::{Census, InPopulation};
-pub use recipient::{Context, Rating};
-pub use recipient::{Recipient, RecipientError};
+pub use recipient::{Context, Rating, Recipient, RecipientError};
 pub use risk::{AtRisk, Bucket, Diverse, Risk};
 use sample::{Choice, Row, Sample};
 use sensitive::{Meanings, Records, Sensitive};
@@ -115,9 +106,6 @@ pub struct Spec {
     /// counted once. In a release, a record whose quasi-identifiers are all `*` was suppressed, and
     /// belongs to nobody.
     pub is_release: bool,
-    /// The columns that a recipient may know when he looks for persons; `None` if the plan doesn't
-    /// say.
-    pub known: Option<Known>,
     /// The highest number of classes that are counted exactly. Each takes about 32 bytes, both
     /// before and after.
     pub max_classes: usize,
@@ -168,7 +156,6 @@ impl Spec {
             sensitive,
             whose: Whose::Unknown,
             is_release: true,
-            known: None,
             max_classes,
             utility_stride: u64::MAX,
         }
@@ -233,78 +220,7 @@ pub struct Part {
     meanings: Meanings,
     /// The meanings of the sensitive values of the current record.
     values: Vec<u32>,
-    seen: Option<Seen>,
     sample: Vec<Row>,
-}
-
-/// The data for looking for persons in a release.
-struct Seen {
-    known: Known,
-    /// The order of day and month in each column.
-    orders: Vec<Order>,
-    /// The sampling levels of persons and looks. Each is followed with probability `2^-level`.
-    levels: (u32, u32),
-    targets: Vec<Target>,
-    sightings: Vec<Sighting>,
-    /// The last released text of each shifted date. The records of a visit mostly share it.
-    last_dates: [ShownDate; 2],
-}
-
-/// A released date, with the days that it covers and its time of day.
-#[derive(Default)]
-struct ShownDate {
-    text: String,
-    days: Option<(i32, i32)>,
-    time: String,
-}
-
-impl ShownDate {
-    fn read(&mut self, text: &str, order: Option<Order>) {
-        if !is_same(self.text.as_bytes(), text.as_bytes()) {
-            let (days, time) = days_in(text, order).unzip();
-            self.days = days;
-            text.clone_into(&mut self.text);
-            time.as_deref().unwrap_or_default().clone_into(&mut self.time);
-        }
-    }
-}
-
-impl Seen {
-    fn record<'a>(
-        &mut self,
-        person: u64,
-        index: u64,
-        raw: &impl Fn(usize) -> &'a str,
-        released: Option<&impl Fn(usize) -> &'a str>,
-    ) {
-        let shifted = || self.known.shifted.iter().take(2).map(|(column, _)| *column);
-        let order = |column: usize| self.orders.get(column).copied();
-        let (mut look, mut shown) = (None, [None; 2]);
-        if let Some(released) = released {
-            let mut state =
-                self.known.values.iter().fold(SEED, |state, column| push(state, released(*column)));
-            for ((shown, date), column) in shown.iter_mut().zip(&mut self.last_dates).zip(shifted())
-            {
-                date.read(released(column), order(column));
-                // The time of day is not shifted.
-                (*shown, state) = (date.days, push(state, &date.time));
-            }
-            look = Some(state);
-        }
-        if under(person, self.levels.0) {
-            let mut known = [None; 2];
-            for (known, column) in known.iter_mut().zip(shifted()) {
-                *known = days_in(raw(column), order(column)).map(|((from, _), _)| from);
-            }
-            self.targets.push(Target { person, rank: spread(index), look, known });
-        }
-        if let Some(look) = look.filter(|look| under(*look, self.levels.1)) {
-            let seen = Sighting { look, person, shown };
-            if self.sightings.last() != Some(&seen) {
-                self.sightings.push(seen);
-            }
-        }
-    }
 }
 
 #[derive(Debug)]
@@ -355,25 +271,8 @@ impl Part {
             after: side(followed.after()),
             meanings: Meanings::default(),
             values: vec![0; spec.sensitive.len()],
-            seen: spec.known.clone().map(|known| Seen {
-                known,
-                orders: Vec::new(),
-                levels: followed.search(),
-                targets: Vec::new(),
-                sightings: Vec::new(),
-                last_dates: Default::default(),
-            }),
             sample: Vec::new(),
         }
-    }
-
-    /// States the order of day and month in each column, for the search by shifted dates.
-    #[must_use]
-    pub fn with_date_orders(mut self, orders: &[Order]) -> Self {
-        if let Some(seen) = &mut self.seen {
-            seen.orders = orders.to_vec();
-        }
-        self
     }
 
     /// Adds a record. `index` is its number in the table, from 0. `raw` and `released` give the
@@ -448,10 +347,6 @@ impl Part {
                 self.after.record(after, patient, &self.values);
             }
         }
-        if let Some(seen) = &mut self.seen {
-            let person = spread(if patient == NOBODY { index } else { patient });
-            seen.record(person, index, &raw, released.as_ref());
-        }
         self.sample.extend(self.choice.take(index, self.columns, raw, released));
     }
 
@@ -492,12 +387,9 @@ pub struct Assessor {
     suppressed: u64,
     before: Side,
     after: Side,
-    search: Option<Search>,
     sample: Sample,
     /// The classes of another table. They are counted even if others are no longer followed.
     wanted: Option<Wanted>,
-    /// Whether the utility figures compare each released value with its own raw one.
-    compares_pairs: bool,
     followed: Followed,
 }
 
@@ -604,7 +496,6 @@ impl Assessor {
         let (before, after) = (side(), side());
         let sample = Sample::new(spec.columns.len());
         let followed = Followed::default();
-        let search = spec.known.as_ref().map(Search::new);
         Assessor {
             spec,
             records: 0,
@@ -613,18 +504,10 @@ impl Assessor {
             suppressed: 0,
             before,
             after,
-            search,
             sample,
             wanted: None,
-            compares_pairs: false,
             followed,
         }
-    }
-
-    /// Measures utility as a run under these rules does.
-    #[must_use]
-    pub fn under(self, rules: Rules) -> Assessor {
-        Assessor { compares_pairs: rules.keeps_values_true, ..self }
     }
 
     /// An assessor for the population of `table`, which must be
@@ -658,10 +541,6 @@ impl Assessor {
         self.before.absorb(part.before);
         self.after.absorb(part.after);
         self.followed.set(self.before.levels(), self.after.levels());
-        if let (Some(search), Some(seen)) = (&mut self.search, part.seen) {
-            search.absorb(seen.targets, seen.sightings);
-            self.followed.set_search(search.levels());
-        }
         self.sample.extend(part.sample);
         self.followed.set_sample(self.sample.level());
     }
@@ -674,18 +553,8 @@ impl Assessor {
     /// Computes the figures. `risk` gets each side with its number of records: first the original
     /// table, and then the release, if that is another.
     fn finish_by(self, mut risk: impl FnMut(Side, &Spec, u64) -> Option<Risk>) -> Assessment {
-        let Assessor {
-            spec,
-            records,
-            released,
-            empty,
-            suppressed,
-            before,
-            after,
-            search,
-            sample,
-            ..
-        } = self;
+        let Assessor { spec, records, released, empty, suppressed, before, after, sample, .. } =
+            self;
         let name = |c: &usize| spec.columns[*c].name.clone();
         let identified = spec
             .columns
@@ -693,7 +562,7 @@ impl Assessor {
             .filter(|column| column.is_plain_identifier())
             .map(|column| column.name.clone())
             .collect();
-        let utility = utility::measure(&spec, &sample.rows, records, self.compares_pairs);
+        let utility = utility::measure(&spec, &sample.rows, records);
         // Counting the classes needs the room.
         drop(sample);
         let before = risk(before, &spec, records - suppressed);
@@ -717,7 +586,7 @@ impl Assessor {
             identified,
             before,
             after,
-            found: search.and_then(Search::finish),
+            found: None,
             utility,
         }
     }

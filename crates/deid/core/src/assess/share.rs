@@ -6,7 +6,6 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use super::found::Search;
 use super::sample::Sample;
 use super::{Assessor, Count, Side};
 
@@ -19,7 +18,6 @@ pub struct Share {
     suppressed: u64,
     before: Side,
     after: Side,
-    search: Option<Search>,
     sample: Sample,
 }
 
@@ -32,11 +30,8 @@ impl Assessor {
                 groups.settle();
             }
         }
-        self.search.iter_mut().for_each(Search::sort_and_sample);
-        let Assessor {
-            records, released, empty, suppressed, before, after, search, sample, ..
-        } = self;
-        Share { records, released, empty, suppressed, before, after, search, sample }
+        let Assessor { records, released, empty, suppressed, before, after, sample, .. } = self;
+        Share { records, released, empty, suppressed, before, after, sample }
     }
 
     /// Adds the share of an assessor with the same specification. Shares must come in source order.
@@ -47,9 +42,6 @@ impl Assessor {
         self.suppressed += share.suppressed;
         self.before.join(share.before);
         self.after.join(share.after);
-        if let (Some(search), Some(theirs)) = (&mut self.search, share.search) {
-            search.join(theirs);
-        }
         self.sample.join(share.sample);
     }
 }

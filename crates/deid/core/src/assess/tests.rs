@@ -25,7 +25,6 @@ fn spec(max_classes: usize) -> Spec {
         sensitive: vec![2],
         whose: Whose::Unknown,
         is_release: false,
-        known: None,
         max_classes,
         utility_stride: 1,
     }

@@ -4,10 +4,10 @@
 //! a value of the data. The figures are computed from a uniform sample of records. For a small
 //! table, that is the whole table. Sums of `f64` run in source order.
 //!
-//! - *Entropy kept*: Shannon entropy of the released values over that of the raw values. Pseudonyms
-//!   keep all of it, and noise may add some. From rules 6 on, it is the mutual information of
-//!   raw and released values over that entropy, so a hidden value counts as lost. Shifted, noisy
-//!   and replaced values keep the first measure, less the share that is removed.
+//! - *Entropy kept*: the mutual information of raw and released values over the Shannon entropy of
+//!   the raw values, so a hidden value counts as lost. For shifted, noisy and replaced values, it is
+//!   the ratio of the two entropies, less the share that is removed. Pseudonyms keep all of it, and
+//!   noise may add some.
 //! - *Kolmogorov-Smirnov*: the largest difference between the two distribution functions.
 //! - *1-Wasserstein*: the mean distance by which values moved in distribution, in raw standard
 //!   deviations.
@@ -126,22 +126,19 @@ pub struct Correlation {
 pub(super) const MOST: f64 = 0.95;
 
 /// Computes the utility figures. Each column is gathered from the rows once.
-pub(crate) fn measure(spec: &Spec, rows: &[Row], records: u64, compares_pairs: bool) -> Utility {
+pub(crate) fn measure(spec: &Spec, rows: &[Row], records: u64) -> Utility {
     let (mut columns, mut numbers) = (Vec::new(), Vec::new());
     let mut cells = Cells::default();
     let is_table = !matches!(spec.whose, Whose::Given(_));
     for (c, spec) in spec.columns.iter().enumerate() {
         cells.gather(rows, c);
         let mut column = column(spec, &cells);
-        if compares_pairs {
-            column.entropy_kept = information_kept(&column, &cells);
-            if !is_table {
-                column.treatment = observed_treatment(&column);
-            }
+        column.entropy_kept = information_kept(&column, &cells);
+        if !is_table {
+            column.treatment = observed_treatment(&column);
         }
         // The digits of a date such as 19700211 are no quantity to compare with its year.
-        let is_date = compares_pairs
-            && spec.kind == Some(Kind::BirthDate)
+        let is_date = spec.kind == Some(Kind::BirthDate)
             && cells.raw.iter().any(|value| value.number > 9999.0);
         numbers.push(Numbers::of(spec, column.treatment, &cells).filter(|_| !is_date));
         columns.push(column);

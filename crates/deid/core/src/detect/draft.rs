@@ -125,8 +125,7 @@ pub fn draft_extract_plan(
         let _ = writeln!(content, "#   {}", quote(name));
     }
     content.push_str("[[rule]]\nmatch = { column = \"*\" }\n");
-    let rules = crate::rules::NEWEST;
-    let _ = writeln!(content, "action = {{ infer = {{ content = \"keep\", rules = {rules} }} }}");
+    content.push_str("action = { infer = { content = \"keep\" } }\n");
     let mut plan = draft_plan(&tables, release_model, values);
     plan.insert_str(plan.find("\n[privacy]\n").unwrap_or(plan.len()), &content);
     plan

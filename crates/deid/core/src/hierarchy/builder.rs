@@ -176,7 +176,7 @@ pub(super) mod tests {
 
     /// The error message for refused settings.
     pub(in super::super) fn fault(given: Value) -> String {
-        HierarchySpec::from_json(given).unwrap_err().0
+        HierarchySpec::from_json(given).unwrap_err().to_string()
     }
 
     #[test]

@@ -99,7 +99,7 @@ impl Division {
                  \"province\"]",
                 "`levels` 须为由小到大的行政区划，如 [\"prefecture\", \"province\"]"
             );
-            return Err(ParameterError(message.into()));
+            return Err(ParameterError(message));
         }
         Ok(DivisionLabels(&self.levels))
     }

@@ -84,7 +84,7 @@ impl Icd10 {
                 "`levels` must be classes that get wider, such as [\"category\", \"chapter\"]",
                 "`levels` 须为由细到粗的分类，如 [\"category\", \"chapter\"]"
             );
-            return Err(ParameterError(message.into()));
+            return Err(ParameterError(message));
         }
         Ok(Icd10Labels(&self.levels))
     }

@@ -8,7 +8,7 @@ use std::fmt;
 use std::path::Path;
 
 use medveil_anonymity::did_you_mean;
-use medveil_errors::{Message, message};
+use medveil_errors::{Message, ThroughSerde, message};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value};
 
@@ -120,15 +120,12 @@ impl HierarchySpec {
             (_, settings) => settings,
         };
         (method.parse)(settings).map_err(|error| {
-            let help = Message::verbatim("").with_help(unknown_field_help(&error.0));
-            ParameterError(
-                message!(
-                    error,
-                    "hierarchy `{name}`: {error}{help}",
-                    "泛化层次 `{name}`：{error}{help}"
-                )
-                .into(),
-            )
+            let help = Message::verbatim("").with_help(unknown_field_help(&error.to_string()));
+            ParameterError(message!(
+                error,
+                "hierarchy `{name}`: {error}{help}",
+                "泛化层次 `{name}`：{error}{help}"
+            ))
         })
     }
 
@@ -243,7 +240,7 @@ impl Serialize for HierarchySpec {
 impl<'de> Deserialize<'de> for HierarchySpec {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         HierarchySpec::from_json(Value::deserialize(deserializer)?)
-            .map_err(serde::de::Error::custom)
+            .map_err(|error| serde::de::Error::custom(ThroughSerde::from(error)))
     }
 }
 
@@ -355,7 +352,7 @@ mod tests {
                     .map_or(Value::Null, |text| serde_json::from_str(text).unwrap());
                 let refusal = (method.parse)(json!({ parameter.name: value })).err();
                 assert!(
-                    !refusal.is_some_and(|error| error.0.contains("unknown field")),
+                    !refusal.is_some_and(|error| error.to_string().contains("unknown field")),
                     "{} {}",
                     method.name,
                     parameter.name

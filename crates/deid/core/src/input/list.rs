@@ -33,7 +33,7 @@ thread_local! {
 
 impl List {
     /// Runs `work`, and returns the workbooks that it read as lists on this thread. The results of
-    /// released readers, such as a hierarchy, have no room for what they skip.
+    /// some readers, such as a hierarchy, have no room for what they skip.
     pub fn collect_workbooks<T>(work: impl FnOnce() -> T) -> (T, Vec<ReadWorkbook>) {
         let outer = WORKBOOKS.replace(Some(Vec::new()));
         let result = work();

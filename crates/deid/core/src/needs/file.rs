@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use medveil_errors::{Coded, Message, message, parser_error};
+use medveil_errors::{Coded, Message, ThroughSerde, message, parser_error};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -63,10 +63,10 @@ impl Written {
 }
 
 impl TryFrom<Written> for Needs {
-    type Error = String;
+    type Error = ThroughSerde;
 
-    fn try_from(written: Written) -> Result<Needs, String> {
-        written.parse().map_err(String::from)
+    fn try_from(written: Written) -> Result<Needs, ThroughSerde> {
+        written.parse().map_err(ThroughSerde::from)
     }
 }
 

@@ -1,12 +1,11 @@
 //! How a plan carries a study's needs: as a parameter of its `infer` rule.
 
-use medveil_errors::{Message, message};
+use medveil_errors::Message;
 
 use super::{Needs, limits};
-use crate::action::{Action, infer};
+use crate::action::Action;
 use crate::kind::Kind;
 use crate::plan::{Plan, PlanError, Privacy};
-use crate::rules::{NEWEST, Rules};
 
 impl Plan {
     /// The study's needs, including the names of `privacy.need`.
@@ -23,14 +22,11 @@ impl Plan {
     /// The plan for a study with these needs, which replace any that it has.
     ///
     /// # Errors
-    /// The plan's rules are too old, or it forbids the calendar.
+    /// The plan forbids the calendar.
     pub fn with_needs(self, needs: Needs) -> Result<Plan, Message> {
         let mut plan = self.without_needs();
         if needs.is_empty() {
             return Ok(plan);
-        }
-        if !Rules::of_plan(&plan).keeps_values_true {
-            return Err(old_rules());
         }
         if let Some(calendar) = needs.calendar {
             limits::check_calendar(&plan, calendar)?;
@@ -59,30 +55,13 @@ impl Plan {
     /// Applies the needs of a plan that was just read.
     pub(crate) fn with_own_needs(self) -> Result<Plan, PlanError> {
         let Some(needs) = self.stated_needs().cloned() else { return Ok(self) };
-        self.with_needs(needs).map_err(|error| PlanError {
-            line: 0,
-            column: 0,
-            message: error.into(),
-            help: None,
-        })
+        self.with_needs(needs).map_err(PlanError::new)
     }
 
-    fn carrying(mut self, needs: &Needs) -> Plan {
-        for rule in self.rules.iter_mut().filter(|rule| rule.infers()) {
-            rule.action = infer::with_needs(&*rule.action, needs.clone());
-        }
+    fn carrying(self, needs: &Needs) -> Plan {
         // Texts follow the rules for dates and traits.
-        self.with_text_rules(false)
+        self.stating_needs(needs).with_text_rules()
     }
-}
-
-fn old_rules() -> Message {
-    message!(
-        "needs.plan",
-        "a list of variables needs a current built-in plan, or one with \
-         `infer = {{ rules = {NEWEST} }}`",
-        "变量清单须配合当前版本的内置方案，或含 `infer = {{ rules = {NEWEST} }}` 的方案"
-    )
 }
 
 #[cfg(test)]
@@ -108,6 +87,17 @@ mod tests {
         assert_eq!((read.digest(), read.needs()), (plan.digest(), needs()));
         assert!(read.true_dates().is_some());
         assert_eq!(read.agreed().digest(), limited().digest());
+    }
+
+    #[test]
+    fn a_plan_without_infer_carries_settings_and_then_has_its_digest_again() {
+        let text = builtin::text("hipaa-limited-data-set@2").unwrap();
+        let plan = || Plan::from_toml(text).unwrap();
+        let edited = plan().with_needs(needs()).unwrap().requiring_confirmed(true);
+        let read = Plan::from_json(&edited.to_json().to_string()).unwrap();
+        assert!(read.requires_confirmed() && read.needs() == needs());
+        assert_eq!(read.digest(), edited.digest());
+        assert_eq!(read.without_needs().requiring_confirmed(false).digest(), plan().digest());
     }
 
     #[test]

@@ -11,7 +11,6 @@ use super::{Calendar, Fit, Needs, Precision, RECORD_FORMATS, is_trait};
 use crate::action::{Action, Change, GENERALIZE};
 use crate::kind::Kind;
 use crate::plan::{Match, Plan, Rule, Unmatched};
-use crate::rules::Rules;
 
 impl Rule {
     /// The needed name from which the rule was derived, if it was.
@@ -60,11 +59,10 @@ impl Plan {
     }
 
     pub(super) fn remove_derived_rules(&mut self) {
-        let rules = Rules::of_plan(self);
         self.rules.retain(|rule| rule.need().is_none());
         for rule in &mut self.rules {
             if let Some(written) = rule.action.replaced_by_calendar().map(action) {
-                rule.action = written.under(rules).unwrap_or(written);
+                rule.action = written;
             }
         }
     }

@@ -55,8 +55,7 @@ impl Version {
     fn digests(&self) -> &[[u8; 32]; 2] {
         self.digests.get_or_init(|| {
             let plan = self.plan();
-            let (own, strict) = (plan.digest(), plan.requiring_confirmed(true));
-            [own, if strict.requires_confirmed() { strict.digest() } else { own }]
+            [plan.digest(), plan.requiring_confirmed(true).digest()]
         })
     }
 }
@@ -202,8 +201,7 @@ mod tests {
             for version in first..=builtin.plan().head.version {
                 let found = text(&format!("{}@{version}", builtin.name)).unwrap();
                 let plan = Plan::from_toml(found).unwrap();
-                assert_eq!((plan.head.version, plan.infers_schema()), (version, version >= 3));
-                assert_eq!(crate::rules::Rules::of_plan(&plan).version, version.max(2));
+                assert_eq!(plan.head.version, version);
             }
         }
         assert!(text("hipaa-safe-harbor@99").is_none());

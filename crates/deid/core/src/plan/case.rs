@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use medveil_errors::message;
+use medveil_errors::{Message, message};
 use serde::{Deserialize, Serialize};
 
 use super::{Plan, Privacy};
@@ -150,7 +150,7 @@ impl Privacy {
     }
 
     /// Validates the strength and the use case against the privacy requirements.
-    pub(super) fn check_strength(&self) -> Result<(), String> {
+    pub(super) fn check_strength(&self) -> Result<(), Message> {
         if !self.strength.is_fixed() && !self.clone().agreed().asks() {
             return Err(message!(
                 "privacy.setting",
@@ -158,8 +158,7 @@ impl Privacy {
                  also holds without a contract",
                 "`strength = \"case\"` 需要 `models` 或 `max-risk`，\
                  作为没有合同时也适用的最低保护"
-            )
-            .into());
+            ));
         }
         let Some(case) = self.case.clone() else { return Ok(()) };
         if self.clone().for_case(case.max_risk_ppm, case.circumstances) != *self {
@@ -167,8 +166,7 @@ impl Privacy {
                 "privacy.setting",
                 "`case` does not fit the requirements; a custodian writes it",
                 "`case` 与隐私要求不符；该项应由托管方写入"
-            )
-            .into());
+            ));
         }
         Ok(())
     }
@@ -180,7 +178,8 @@ mod tests {
 
     fn plan(privacy: &str) -> Result<Plan, String> {
         let head = "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\n";
-        Plan::from_toml(&format!("{head}[privacy]\n{privacy}")).map_err(|error| error.message)
+        Plan::from_toml(&format!("{head}[privacy]\n{privacy}"))
+            .map_err(|error| error.message.to_string())
     }
 
     fn following(k: u64) -> Plan {
@@ -213,7 +212,7 @@ mod tests {
     fn a_case_that_claims_more_than_the_plan_demands_is_refused() {
         let text = following(3).for_case(200_000, [Circumstance::Abroad].into()).to_json();
         let weaker = Plan::from_json(&text.to_string().replace("k=8", "k=4"));
-        assert!(weaker.unwrap_err().message.contains("`case` does not fit"));
+        assert!(weaker.unwrap_err().to_string().contains("`case` does not fit"));
         assert!(plan("strength = \"case\"").unwrap_err().contains("least protection"));
     }
 }

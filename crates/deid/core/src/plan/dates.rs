@@ -4,7 +4,6 @@ use super::{Plan, ReleaseModel};
 use crate::action::{Action, AgeDay, Change};
 use crate::assess::Knowledge;
 use crate::kind::Kind;
-use crate::rules::Rules;
 
 impl Plan {
     /// Whether the stated risk holds only while the shifts are secret. Dates that would give them
@@ -12,8 +11,7 @@ impl Plan {
     /// knew the shifts.
     pub fn relies_on_shift(&self) -> bool {
         let has_limit = self.privacy.as_ref().is_some_and(|privacy| privacy.max_risk.is_some());
-        !Rules::of_plan(self).shifts_every_date
-            || has_limit && Knowledge::assumed_by(self) != Knowledge::Demographics
+        has_limit && Knowledge::assumed_by(self) != Knowledge::Demographics
             || self.truncation().is_some()
     }
 
@@ -26,7 +24,7 @@ impl Plan {
     pub fn common_shift(&self) -> Option<&dyn Action> {
         let action = &*self.rules[self.rule_for_column("", Some(Kind::EventDate))?].action;
         let shifts = action.method().change == Change::Shifted;
-        (shifts && Rules::of_plan(self).shifts_every_date).then_some(action)
+        shifts.then_some(action)
     }
 
     /// The lowest age at which births are pooled, if that is the age at a patient's last date.
@@ -35,8 +33,7 @@ impl Plan {
     /// of birth is then "indicative of such age" (45 CFR 164.514(b)(2)(i)(C)).
     pub fn top_age_at_last_date(&self) -> Option<i32> {
         let action = &self.rules[self.rule_for_column("", Some(Kind::BirthDate))?].action;
-        let applies = Rules::of_plan(self).shifts_every_date
-            && self.head.release_model != ReleaseModel::Public
+        let applies = self.head.release_model != ReleaseModel::Public
             && self.top_implied_age().is_none()
             && action.age_day() == Some(AgeDay::OfRun);
         action.top().filter(|_| applies).map(|top| top as i32)
@@ -47,7 +44,7 @@ impl Plan {
         if self.relies_on_shift() { 5 } else { 1 }
     }
 
-    /// Whether such births become a typical year, like the class means around them.
+    /// Whether such births become a typical year, like the labels around them.
     pub fn averages_oldest(&self) -> bool {
         self.top_age_at_last_date().is_some() && self.recodes_locally() && !self.relies_on_shift()
     }

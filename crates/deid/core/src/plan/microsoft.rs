@@ -27,13 +27,14 @@
 
 use std::fmt;
 
+use medveil_anonymity::did_you_mean;
 use serde_json::{Value, json};
 
 use self::json::{JsonError, JsonNode};
 use self::methods::{generalize, hash, perturb, pseudonymize, substitute};
 use self::paths::{ENTRY, corrected, of_one_type};
 use super::parse::place;
-use super::{Plan, suggest, yaml};
+use super::{Plan, yaml};
 
 mod json;
 mod methods;
@@ -102,7 +103,7 @@ pub fn import(text: &str) -> Result<Imported, ImportError> {
         at(JsonError {
             offset,
             message: format!("the plan made of it: {}", error.message),
-            help: error.help,
+            help: error.help.map(|help| help.to_string()),
         })
     })?;
     Ok(Imported { text, plan, notes: configuration.notes })
@@ -180,7 +181,7 @@ impl Configuration {
         for name in
             root_object.names().filter(|name| !KNOWN.iter().any(|k| k.eq_ignore_ascii_case(name)))
         {
-            let help = suggest(name, KNOWN.into_iter())
+            let help = did_you_mean(name, KNOWN.into_iter())
                 .map(|help| format!(" ({help})"))
                 .unwrap_or_default();
             notes.push(format!("`{name}` is not a setting of that tool, and is ignored{help}"));

@@ -31,7 +31,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use medveil_errors::{Coded, phrase};
+use medveil_errors::{Coded, Message, phrase};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -42,7 +42,6 @@ use crate::code::calendar::Date;
 pub use crate::code::calendar::Order as DateOrder;
 use crate::hierarchy::HierarchySpec;
 use crate::kind::{Class, Kind};
-use crate::rules;
 use crate::study::Suite;
 
 pub mod builtin;
@@ -60,7 +59,6 @@ mod yaml;
 
 pub use case::{Case, Circumstance, Strength};
 pub use images::{BurnedIn, Clean, Images, Retain};
-pub(crate) use medveil_anonymity::suggest;
 pub use notes::{Notes, PathPart};
 pub use parse::PlanError;
 pub(crate) use parse::unknown_field_help;
@@ -353,13 +351,8 @@ impl Privacy {
 impl Plan {
     /// Reads a plan file in TOML or JSON, whatever its name and encoding.
     pub fn read(bytes: &[u8]) -> Result<Self, PlanError> {
-        let fault = |error: std::io::Error| PlanError {
-            line: 0,
-            column: 0,
-            message: error.to_message().into(),
-            help: None,
-        };
-        let text = crate::input::decode(bytes).map_err(fault)?;
+        let text =
+            crate::input::decode(bytes).map_err(|error| PlanError::new(error.to_message()))?;
         // No TOML begins with a brace.
         match text.trim_start().starts_with('{') {
             true => Plan::from_json(&text),
@@ -369,20 +362,12 @@ impl Plan {
 
     /// Reads the TOML form.
     pub fn from_toml(text: &str) -> Result<Self, PlanError> {
-        parse::from_toml(text)
-            .map(rules::without_implied_rules)
-            .map(Plan::with_own_text_model)
-            .map(rules::with_versioned_actions)
-            .and_then(Plan::with_own_needs)
+        parse::from_toml(text).map(Plan::with_text_rules).and_then(Plan::with_own_needs)
     }
 
     /// Reads the JSON form.
     pub fn from_json(text: &str) -> Result<Self, PlanError> {
-        parse::from_json(text)
-            .map(rules::without_implied_rules)
-            .map(Plan::with_own_text_model)
-            .map(rules::with_versioned_actions)
-            .and_then(Plan::with_own_needs)
+        parse::from_json(text).map(Plan::with_text_rules).and_then(Plan::with_own_needs)
     }
 
     /// The canonical form, with keys in byte order and without default parameters of actions.
@@ -457,35 +442,16 @@ impl Plan {
         (self.rules[rule].action.parameters()["content"] == "keep").then_some(rule)
     }
 
-    /// Whether a run infers the schema of its input: the plan has a rule with the action `infer`,
-    /// and that does not state the rules of version 2.
-    pub fn infers_schema(&self) -> bool {
-        rules::infers_schema(rules::version(self))
-    }
-
     /// Whether the plan refuses a draft. A contract demands a confirmed source dictionary by naming
     /// such a plan.
     pub fn requires_confirmed(&self) -> bool {
         self.rules.iter().any(|rule| rule.infers() && rule.action.parameters()["confirmed"] == true)
     }
 
-    /// The plan with or without that demand. It is unchanged if its rules know no drafts.
-    #[must_use]
-    pub fn requiring_confirmed(mut self, is_required: bool) -> Plan {
-        for rule in self.rules.iter_mut().filter(|rule| rule.infers()) {
-            if let Some(action) = action::infer::with_confirmed(&*rule.action, is_required) {
-                rule.action = action;
-            }
-        }
-        self
-    }
-
     /// The age that dates must not imply, if the plan pools the oldest in ages and in dates alike.
     pub fn top_implied_age(&self) -> Option<f64> {
         let top = |kind| self.rules[self.rule_for_column("", Some(kind))?].action.top();
-        top(Kind::EventDate)
-            .and(top(Kind::Age))
-            .filter(|_| rules::Rules::of_plan(self).hides_implied_values)
+        top(Kind::EventDate).and(top(Kind::Age))
     }
 
     /// The rules for named columns that match none of these columns, by index.
@@ -533,16 +499,15 @@ impl Plan {
 
     /// The rule or hierarchy that computes ages for a day before the year of the run, if there is
     /// one. It would miss persons who have joined the oldest since.
-    pub fn stale(&self, run: Date) -> Option<String> {
+    pub fn stale(&self, run: Date) -> Option<Message> {
         let is_earlier =
             |day: &str| Date::parse(day).is_some_and(|day| day.date.year() < run.year());
         let is_stale = |day| matches!(day, Some(AgeDay::Named(day)) if is_earlier(day));
         let rule = self.rules.iter().position(|rule| is_stale(rule.action.age_day()));
         let mut hierarchies = self.privacy.iter().flat_map(|privacy| &privacy.hierarchies);
         let hierarchy = hierarchies.find(|(_, spec)| is_stale(spec.age_day()));
-        rule.map(|rule| phrase!("rule {}", "第 {} 条规则", rule + 1).into()).or_else(|| {
-            hierarchy
-                .map(|(column, _)| phrase!("hierarchy of `{column}`", "`{column}` 泛化层次").into())
+        rule.map(|rule| phrase!("rule {}", "第 {} 条规则", rule + 1)).or_else(|| {
+            hierarchy.map(|(column, _)| phrase!("hierarchy of `{column}`", "`{column}` 泛化层次"))
         })
     }
 
@@ -659,7 +624,8 @@ mod tests {
         };
         let stale = |action: &str, year| plan(action).stale(Date::new(year, 1, 1).unwrap());
         let named = "{ generalize = { to = \"year\", top = 90, as-of = \"2027-06-30\" } }";
-        assert_eq!((stale(named, 2027), stale(named, 2028)), (None, Some("rule 1".into())));
+        assert_eq!(stale(named, 2027), None);
+        assert_eq!(stale(named, 2028).unwrap().to_string(), "rule 1");
         assert_eq!(
             stale("{ generalize = { to = \"year\", top = 90 } }", 2040),
             None,
@@ -676,7 +642,7 @@ mod tests {
         let stale = |settings, year| births(settings).stale(Date::new(year, 12, 31).unwrap());
         let named = "top = 90, as-of = \"2026-06-30\"";
         assert_eq!(stale(named, 2026), None);
-        assert_eq!(stale(named, 2027).unwrap(), "hierarchy of `born`");
+        assert_eq!(stale(named, 2027).unwrap().to_string(), "hierarchy of `born`");
         assert_eq!(stale("top = 90", 2040), None, "it is the day of the run");
         assert!(births("top = 90").reckons_ages() && !births(named).reckons_ages());
     }

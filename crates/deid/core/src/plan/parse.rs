@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
-use medveil_anonymity::{did_you_mean, suggest};
-use medveil_errors::{Coded, Message, message, parser_error, phrase, recall};
+use medveil_anonymity::did_you_mean;
+use medveil_errors::{Coded, Message, message, parser_error, phrase};
 use serde::Deserialize;
 use serde_json::Value;
 use toml::Spanned;
@@ -23,16 +23,22 @@ pub struct PlanError {
     pub line: usize,
     /// The column in characters, from 1.
     pub column: usize,
-    pub message: String,
+    pub message: Message,
     /// A suggestion.
-    pub help: Option<String>,
+    pub help: Option<Message>,
+}
+
+impl PlanError {
+    /// An error of the plan as a whole.
+    pub fn new(message: Message) -> PlanError {
+        PlanError { line: 0, column: 0, message, help: None }
+    }
 }
 
 impl Coded for PlanError {
     fn to_message(&self) -> Message {
         let PlanError { line, column, message, help } = self;
-        let error =
-            parser_error(message).or_code("plan.syntax").with_help(help.as_deref().map(recall));
+        let error = message.clone().or_code("plan.syntax").with_help(help.clone());
         if *line == 0 {
             return error;
         }
@@ -74,16 +80,16 @@ struct RawRule {
 /// An error at a byte range of the text.
 struct SpanError {
     span: Option<Range<usize>>,
-    message: String,
-    help: Option<String>,
+    message: Message,
+    help: Option<Message>,
 }
 
 impl SpanError {
-    fn at(span: &Range<usize>, message: impl Into<String>) -> Self {
-        SpanError { span: Some(span.clone()), message: message.into(), help: None }
+    fn at(span: &Range<usize>, message: Message) -> Self {
+        SpanError { span: Some(span.clone()), message, help: None }
     }
 
-    fn help(mut self, help: Option<String>) -> Self {
+    fn help(mut self, help: Option<Message>) -> Self {
         self.help = help;
         self
     }
@@ -107,9 +113,9 @@ pub(super) fn from_toml(text: &str) -> Result<Plan, PlanError> {
     let raw: RawPlan = toml::from_str(text).map_err(|error| {
         let message = error.message().trim().replace('\n', "; ");
         SpanError {
-            help: unknown_field_help(&message).map(String::from),
+            help: unknown_field_help(&message),
             span: error.span(),
-            message,
+            message: parser_error(&message),
         }
         .locate(text)
     })?;
@@ -156,8 +162,8 @@ pub(super) fn from_json(text: &str) -> Result<Plan, PlanError> {
         PlanError {
             line: error.line(),
             column: error.column(),
-            help: unknown_field_help(&message).map(String::from),
-            message,
+            help: unknown_field_help(&message),
+            message: parser_error(&message),
         }
     })?;
     let mut rules = Vec::new();
@@ -166,18 +172,13 @@ pub(super) fn from_json(text: &str) -> Result<Plan, PlanError> {
             Ok(Rule { matcher, action: action(raw.action, &(0..0))?, source: raw.source })
         });
         rules.push(parsed.map_err(|fault| {
-            let error = recall(&fault.message);
+            let error = fault.message;
             let message = message!(error, "rule {}: {error}", "第 {} 条规则：{error}", i + 1);
-            PlanError { line: 0, column: 0, message: message.into(), help: fault.help }
+            PlanError { line: 0, column: 0, message, help: fault.help }
         })?);
     }
     if let Some(privacy) = &raw.privacy {
-        check_privacy(privacy).map_err(|message| PlanError {
-            line: 0,
-            column: 0,
-            message,
-            help: None,
-        })?;
+        check_privacy(privacy).map_err(PlanError::new)?;
     }
     Ok(Plan { head: raw.plan, rules, privacy: raw.privacy, dicom: raw.dicom, notes: raw.notes })
 }
@@ -208,7 +209,7 @@ fn matcher(raw: BTreeMap<String, String>, span: &Range<usize>) -> Result<Match, 
                 span,
                 message!("plan.match", "unknown kind `{value}`", "未知的种类 `{value}`"),
             )
-            .help(suggest(&value, Kind::ALL.iter().map(|kind| kind.name())))
+            .help(did_you_mean(&value, Kind::ALL.iter().map(|kind| kind.name())))
         }),
         "column" => Ok(Match::Column(value)),
         "fhir" => Ok(Match::Fhir(value)),
@@ -218,7 +219,7 @@ fn matcher(raw: BTreeMap<String, String>, span: &Range<usize>) -> Result<Match, 
             span,
             message!("plan.match", "unknown form of match `{form}`", "未知的匹配方式 `{form}`"),
         )
-        .help(suggest(&form, FORMS.into_iter()))),
+        .help(did_you_mean(&form, FORMS.into_iter()))),
     }
 }
 
@@ -235,13 +236,10 @@ fn action(raw: Value, span: &Range<usize>) -> Result<Box<dyn Action>, SpanError>
                     "处理方法须为名称或单个表 `{{ name = {{ parameters }} }}`"
                 ),
             )
-            .help(Some(
-                phrase!(
-                    "for example action = {{ generalize = {{ to = \"year\" }} }}",
-                    "例如 action = {{ generalize = {{ to = \"year\" }} }}"
-                )
-                .into(),
-            )));
+            .help(Some(phrase!(
+                "for example action = {{ generalize = {{ to = \"year\" }} }}",
+                "例如 action = {{ generalize = {{ to = \"year\" }} }}"
+            ))));
         }
     };
     let Some(method) = action::method(&name) else {
@@ -249,14 +247,14 @@ fn action(raw: Value, span: &Range<usize>) -> Result<Box<dyn Action>, SpanError>
             span,
             message!("plan.action", "unknown action `{name}`", "未知的处理方法 `{name}`"),
         )
-        .help(suggest(&name, METHODS.iter().map(|method| method.name))));
+        .help(did_you_mean(&name, METHODS.iter().map(|method| method.name))));
     };
     (method.parse)(parameters).map_err(|error| {
         SpanError::at(
             span,
             message!(error, "action `{name}`: {error}", "处理方法 `{name}`：{error}"),
         )
-        .help(unknown_field_help(&error.0).map(String::from))
+        .help(unknown_field_help(&error.to_string()))
     })
 }
 
@@ -267,7 +265,7 @@ pub(super) const MOST_CONTRIBUTIONS: u32 = 1000;
 pub(super) const MAX_WEIGHT: f64 = 1000.0;
 pub(super) const MIN_WEIGHT: f64 = 0.001;
 
-fn check_privacy(privacy: &Privacy) -> Result<(), String> {
+fn check_privacy(privacy: &Privacy) -> Result<(), Message> {
     let share = |name: &str, value: Option<f64>| match value {
         Some(v) if !(0.0..=1.0).contains(&v) => Err(message!(
             "privacy.setting",
@@ -284,8 +282,7 @@ fn check_privacy(privacy: &Privacy) -> Result<(), String> {
             "privacy.setting",
             "`contributions` must be from 1 to {MOST_CONTRIBUTIONS}",
             "`contributions` 须在 1 到 {MOST_CONTRIBUTIONS} 之间"
-        )
-        .into());
+        ));
     }
     if let Some((name, _)) = privacy.weights.iter().find(|(_, weight)| {
         **weight != f64::INFINITY && !(MIN_WEIGHT..=MAX_WEIGHT).contains(*weight)
@@ -294,8 +291,7 @@ fn check_privacy(privacy: &Privacy) -> Result<(), String> {
             "privacy.setting",
             "the weight of `{name}` must be from {MIN_WEIGHT} to {MAX_WEIGHT}",
             "`{name}` 的权重须在 {MIN_WEIGHT} 到 {MAX_WEIGHT} 之间"
-        )
-        .into());
+        ));
     }
     for words in &privacy.models {
         let model: Model = words.parse().map_err(|error: ModelError| error.to_message())?;
@@ -306,8 +302,7 @@ fn check_privacy(privacy: &Privacy) -> Result<(), String> {
                 "privacy.roles",
                 "`{words}` is about `{name}`, which `sensitive` does not list{help}",
                 "`{words}` 针对 `{name}`，但 `sensitive` 中未列出该列{help}"
-            )
-            .into());
+            ));
         }
     }
     if privacy.metric.as_deref() == Some(LOCAL) {
@@ -316,8 +311,7 @@ fn check_privacy(privacy: &Privacy) -> Result<(), String> {
                 "privacy.setting",
                 "local recoding cannot hide every visit; remove `recoding`",
                 "局部重编码无法隐藏每一次就诊；请删除 `recoding`"
-            )
-            .into());
+            ));
         }
     } else if let Some(metric) = &privacy.metric {
         metric.parse::<Metric>().map_err(|error| error.to_message())?;
@@ -329,8 +323,7 @@ fn check_privacy(privacy: &Privacy) -> Result<(), String> {
             "privacy.roles",
             "`{name}` cannot be both quasi-identifier and sensitive",
             "`{name}` 不能既是准标识符又是敏感属性"
-        )
-        .into());
+        ));
     }
     // If no quasi-identifiers are listed, they are found by kind.
     let known = || privacy.quasi_identifiers.iter().chain(&privacy.sensitive);
@@ -346,8 +339,7 @@ fn check_privacy(privacy: &Privacy) -> Result<(), String> {
                 "`hierarchies` names `{name}`, which is neither quasi-identifier nor \
                  sensitive{help}",
                 "`hierarchies` 中的 `{name}` 既不是准标识符也不是敏感属性{help}"
-            )
-            .into())
+            ))
         }
         None => Ok(()),
     }

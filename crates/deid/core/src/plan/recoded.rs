@@ -9,7 +9,6 @@ use crate::action::{Action, AgeDay, GENERALIZE, ParameterError, Site, Transform}
 use crate::code::address::Level;
 use crate::kind::Kind;
 use crate::needs::{PlaceLevel, Precision};
-use crate::rules::Rules;
 
 impl Rule {
     /// Whether it applies only to variables that the study needs.
@@ -68,7 +67,7 @@ impl Plan {
         name: &str,
         kind: Option<Kind>,
     ) -> Option<Category> {
-        if action.method() != GENERALIZE || !Rules::of_plan(self).keeps_values_true {
+        if action.method() != GENERALIZE {
             return None;
         }
         let (parameters, needs) = (action.parameters(), self.needs());

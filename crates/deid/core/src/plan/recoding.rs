@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_errors::{message, phrase};
+use medveil_errors::{ThroughSerde, message, phrase};
 use serde::{Deserialize, Serialize};
 
 use super::parse::MAX_WEIGHT;
@@ -86,7 +86,7 @@ macro_rules! convert {
 }
 
 impl TryFrom<Written> for Privacy {
-    type Error = String;
+    type Error = ThroughSerde;
 
     fn try_from(written: Written) -> Result<Privacy, Self::Error> {
         let metric = match (written.recoding, written.metric.as_deref()) {
@@ -159,9 +159,7 @@ impl Privacy {
 impl Plan {
     /// Whether the visits of all formats are recoded, with their stays and lists of diagnoses.
     pub fn recodes_all_visits(&self) -> bool {
-        self.recodes_locally()
-            && crate::rules::Rules::of_plan(self).follows_dictionary
-            && Knowledge::assumed_by(self) == Knowledge::OneVisit
+        self.recodes_locally() && Knowledge::assumed_by(self) == Knowledge::OneVisit
     }
 
     /// Whether a run meets the plan's models by local recoding.
@@ -177,23 +175,16 @@ impl Plan {
     /// The plan does not recode locally, so nothing could give way.
     pub fn with_need(mut self, columns: &[String]) -> Result<Plan, super::PlanError> {
         if !columns.is_empty() && !self.recodes_locally() {
-            return Err(super::PlanError {
-                line: 0,
-                column: 0,
-                message: message!(
-                    "privacy.setting",
-                    "needed columns require privacy models and `recoding = \"local\"`",
-                    "指定必需列时，方案须设有隐私模型和 `recoding = \"local\"`"
-                )
-                .into(),
-                help: Some(
-                    phrase!(
-                        "use a plan such as gbt-37964-controlled",
-                        "请改用 gbt-37964-controlled 等方案"
-                    )
-                    .into(),
-                ),
-            });
+            let reason = message!(
+                "privacy.setting",
+                "needed columns require privacy models and `recoding = \"local\"`",
+                "指定必需列时，方案须设有隐私模型和 `recoding = \"local\"`"
+            );
+            let help = phrase!(
+                "use a plan such as gbt-37964-controlled",
+                "请改用 gbt-37964-controlled 等方案"
+            );
+            return Err(super::PlanError::new(reason.with_help(Some(help))));
         }
         if let Some(privacy) = &mut self.privacy {
             privacy.weights.extend(columns.iter().map(|name| (name.trim().into(), f64::INFINITY)));

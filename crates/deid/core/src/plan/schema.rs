@@ -388,8 +388,8 @@ pub(crate) fn required(parameters: &[Parameter], refuses: Refuses<'_>) -> Vec<&'
     let mut given = Map::new();
     let mut required = Vec::new();
     while let Some(error) = refuses(Value::Object(given.clone())) {
-        let missing =
-            error.0.strip_prefix("missing field `").and_then(|rest| rest.split('`').next());
+        let text = error.to_string();
+        let missing = text.strip_prefix("missing field `").and_then(|rest| rest.split('`').next());
         let Some(parameter) =
             parameters.iter().find(|p| Some(p.name) == missing && !given.contains_key(p.name))
         else {

@@ -11,20 +11,8 @@ use crate::kind::Kind;
 /// Settings of `clean-text` that are not among its parameters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TextRules {
-    /// Whether text model 1 repeats a release of Medveil 0.2.
-    pub(crate) first_model: bool,
     /// Whether ages over 89 stay.
     pub(crate) keeps_ages: bool,
-    /// See [`crate::rules::RecordRules::judges_content`].
-    pub(crate) is_corrected: bool,
-    /// Whether texts are cleaned with their patient's whole record, and of informal forms.
-    pub(crate) reads_records: bool,
-    /// Whether geographic coordinates count as addresses.
-    pub(crate) finds_coordinates: bool,
-    /// See [`crate::rules::RecordRules::keeps_clinical_facts`].
-    pub(crate) keeps_facts: bool,
-    /// Whether lines of garbled Chinese are removed.
-    pub(crate) finds_garbled_lines: bool,
     /// The demographics that become tags, because the tables may hide them.
     pub(crate) hidden: KindSet,
     /// The plan's [shift](Plan::common_shift), for surrogates of dates.
@@ -34,42 +22,23 @@ pub struct TextRules {
 }
 
 impl Plan {
-    /// The version of the model with which the plan cleans text, if it does.
-    pub fn text_model(&self) -> Option<u8> {
-        self.rules.iter().find_map(|rule| rule.action.text_model())
+    /// Whether a rule uses `clean-text`.
+    pub fn cleans_text(&self) -> bool {
+        self.rules.iter().any(|rule| rule.action.method().name == "clean-text")
     }
 
-    /// The built-in plans of Medveil 0.2 keep their model, because contracts name them.
-    pub(super) fn with_own_text_model(self) -> Plan {
-        let first_model = self.text_model().is_some() && crate::rules::follows_0_2(&self);
-        self.with_text_rules(first_model)
-    }
-
-    pub(crate) fn with_text_rules(mut self, first_model: bool) -> Plan {
+    /// Tells `clean-text` how the plan treats dates and demographics.
+    pub(crate) fn with_text_rules(mut self) -> Plan {
         let age = self.rule_for_column("", Some(Kind::Age)).map(|rule| &self.rules[rule]);
         let keeps_ages =
             age.is_some_and(|rule| rule.action.method().change == Change::Kept && !rule.infers());
-        let rules = crate::rules::Rules::of_plan(&self);
-        let (is_corrected, reads_records) =
-            (rules.records.judges_content, rules.follows_dictionary);
-        let hidden = DEMOGRAPHICS.iter().filter(|kind| reads_records && self.may_hide(*kind));
+        let hidden = DEMOGRAPHICS.iter().filter(|kind| self.may_hide(*kind));
         let hidden = KindSet::of(&Vec::from_iter(hidden));
         let shift = self.common_shift().and_then(ShiftDate::from_action);
         let keeps_stays = !self.privacy.as_ref().is_some_and(|all| all.asks())
             || Knowledge::assumed_by(&self) == Knowledge::Demographics;
         let shifts_in_columns = shift.is_some() && keeps_stays;
-        let text_rules = TextRules {
-            first_model,
-            keeps_ages,
-            is_corrected,
-            reads_records,
-            finds_coordinates: rules.describes_variables,
-            keeps_facts: rules.records.keeps_clinical_facts,
-            finds_garbled_lines: rules.records.keeps_clinical_facts,
-            hidden,
-            shift,
-            shifts_in_columns,
-        };
+        let text_rules = TextRules { keeps_ages, hidden, shift, shifts_in_columns };
         for rule in &mut self.rules {
             if let Some(action) = rule.action.with_text_rules(text_rules) {
                 rule.action = action;
@@ -101,7 +70,6 @@ mod tests {
     use super::*;
     use crate::action::{Cell, Secret, Site};
     use crate::plan::builtin;
-    use crate::receipt::Draft;
     use crate::study::{MasterKey, Study, Suite};
 
     fn plan(name: &str) -> Plan {
@@ -135,24 +103,6 @@ mod tests {
     #[test]
     fn a_privacy_model_hides_demographics_in_texts() {
         assert!(clean(&plan("gbt-37964-enclave")).starts_with("A [age]-year-old [sex]. Pain"));
-        assert!(clean(&plan("gbt-37964-enclave@4")).starts_with("A 90+-year-old man. Pain"));
-    }
-
-    #[test]
-    fn earlier_plans_and_receipts_that_name_no_model_use_the_first() {
-        let earlier = clean(&plan("gbt-37964-enclave@2"));
-        assert!(earlier.starts_with("A 93-year-old man. Pain is [event-date]"), "{earlier}");
-        let draft = Draft {
-            plan: &plan("gbt-37964-enclave@4"),
-            key: &MasterKey::from_bytes([1; 32]),
-            study: &study(),
-            output_leaf_key: [0; 32],
-            files: Vec::new(),
-            risk: serde_json::json!({}),
-            utility: serde_json::json!({}),
-            linked: Vec::new(),
-            earlier: None,
-        };
-        assert_eq!(clean(&draft.seal().plan().unwrap()), earlier);
+        assert!(clean(&plan("gbt-37964-enclave@4")).starts_with("A [age]-year-old [sex]. Pain"));
     }
 }

@@ -245,7 +245,7 @@ mod tests {
 
     #[test]
     fn widths_and_ends_that_make_no_sense_are_refused() {
-        let fault = |value| (METHOD.parse)(value).unwrap_err().0;
+        let fault = |value| (METHOD.parse)(value).unwrap_err().to_string();
         assert!(fault(json!({ "bin": 0 })).contains("bin"));
         assert!(fault(json!({ "bin": -5 })).contains("bin"));
         assert!(fault(json!({ "bottom": 90, "top": 90 })).contains("below `top`"));

@@ -4,7 +4,7 @@ use jsonc_parser::ast::{ObjectProp, Value};
 use jsonc_parser::common::Ranged as _;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
-use crate::plan::suggest;
+use medveil_anonymity::did_you_mean;
 
 /// Parses JSON that may have comments and trailing commas, but no other extensions.
 pub(super) fn parse(text: &str) -> Result<Value<'_>, JsonError> {
@@ -102,7 +102,7 @@ impl<'a> JsonNode<'a> {
         words.iter().copied().find(|word| word.eq_ignore_ascii_case(&found)).ok_or_else(|| {
             let mut fault =
                 self.fault(format!("{what} must be one of {}, not `{found}`", words.join(", ")));
-            fault.help = suggest(&found, words.iter().copied());
+            fault.help = did_you_mean(&found, words.iter().copied()).map(|help| help.to_string());
             fault
         })
     }

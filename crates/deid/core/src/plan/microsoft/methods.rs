@@ -81,7 +81,8 @@ pub(super) fn generalize(cases: JsonNode<'_>, object: &Object<'_>) -> Result<Val
         let case = json!({ "when": when, "value": value });
         (recode.parse)(json!({ "cases": [case] })).map_err(|error| {
             // Each case is checked alone, so that an error has the right place.
-            let message = error.0.replacen("case 1", &format!("case {}", listed.len() + 1), 1);
+            let message =
+                error.to_string().replacen("case 1", &format!("case {}", listed.len() + 1), 1);
             node.fault(message).help("conditions and results are FHIRPath over `$this`")
         })?;
         listed.push(case);
