@@ -10,7 +10,6 @@ use medveil_deid_core::hierarchy::days_in;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
 use medveil_schema::ValueType;
 
 use crate::block::{CodedColumn, RecordBlock, RecordKeys};
@@ -32,8 +31,6 @@ const IGNORED: u8 = 8;
 /// What a run's account measures.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(crate) struct AccountTerms {
-    /// Earlier rules compare only ages, and births by their years.
-    is_precise: bool,
     /// Whether dates of events are meant to be near the true ones.
     keeps_calendar: bool,
     /// Their sorted fingerprints, without the highest bit, which a study does not store.
@@ -49,16 +46,15 @@ impl AccountTerms {
             patients.sort_unstable();
         }
         AccountTerms {
-            is_precise: Rules::of_plan(plan).keeps_values_true,
             keeps_calendar: plan.needs().calendar() != Calendar::Interval,
             newcomers,
             waiting,
         }
     }
 
-    /// Whether a patient's records are only late. Earlier rules count them as lost.
+    /// Whether a patient's records are only late.
     pub(crate) fn is_waiting(&self, patient: u64) -> bool {
-        self.is_precise && self.waiting.binary_search(&(patient << 1)).is_ok()
+        self.waiting.binary_search(&(patient << 1)).is_ok()
     }
 
     fn is_newcomer(&self, patient: u64) -> bool {
@@ -69,7 +65,7 @@ impl AccountTerms {
     fn compares(&self, grain: Grain, record: &RecordKeys) -> bool {
         record.number < ALL_RECORDS
             || record.number.is_multiple_of(STRIDE)
-            || self.is_precise && grain == Grain::Patient
+            || grain == Grain::Patient
     }
 
     /// The distance between a true value and the released one: in years for births, in days for
@@ -77,12 +73,9 @@ impl AccountTerms {
     fn error(&self, column: &Column, cell: [&str; 2]) -> Option<f64> {
         let is_measure = is_measure(column);
         match column.kind {
-            Some(Kind::Age) if self.is_precise => distance(cell, number),
-            Some(Kind::Age) => {
-                distance(cell, |text| number(text).filter(|age| (0.0..150.0).contains(age)))
-            }
+            Some(Kind::Age) => distance(cell, number),
             Some(Kind::BirthDate) if !column.is_shifted => {
-                let days = distance(cell, |text| day(column, text)).filter(|_| self.is_precise);
+                let days = distance(cell, |text| day(column, text));
                 days.map(|days| days / DAYS_IN_YEAR)
                     .or_else(|| distance(cell, |text| year(column, text)))
             }

@@ -14,22 +14,9 @@ use crate::sample::EventSample;
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub struct Guide {
     pub(crate) seed: u64,
-    /// Whether equal labels in different columns are different facts.
-    pub(crate) separates_columns: bool,
-    /// Whether all of a text is searched for age and sex, and not only its opening.
-    pub(crate) reads_whole_texts: bool,
-    /// Whether cleaned texts keep thresholds of age, which tell nobody's own.
-    pub(crate) skips_thresholds: bool,
-    /// An age or a year of birth counts as shown if it is off by at most so many years.
-    pub(crate) year_tolerance: u32,
-    /// Whether a word such as `wife`, in any column, counts as telling a hidden sex.
-    pub(crate) reads_gendered_words: bool,
     /// Whether any table has derived columns, and whether any groups patients.
     pub(crate) has_derived: bool,
     pub(crate) has_groups: bool,
-    /// Whether a visit number in any record makes an event a visit. Earlier rules ask only the
-    /// first record in each block, which matters if a table of patients repeats one.
-    pub(crate) asks_every_record: bool,
     /// Whether the sample serves only a [breakdown](crate::Linker::for_breakdown).
     pub(crate) is_for_breakdown: bool,
     /// Whether no search compares charts. An event then only notes whether it has one.

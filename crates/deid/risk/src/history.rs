@@ -74,8 +74,6 @@ pub(crate) struct Population<'a> {
     standing: VisitLikeness,
     /// Whether the sample has every patient.
     pub(crate) is_complete: bool,
-    /// Whether the month of joining is known only with a visit, and not with demographics.
-    pub(crate) intake_is_of_visit: bool,
     /// Whether recoding may leave no demographic at all, while other columns still hint at them.
     pub(crate) may_hide_all_traits: bool,
     /// The demographics that are not frozen, such as the age at death.
@@ -113,7 +111,6 @@ impl<'a> Population<'a> {
             columns,
             standing,
             is_complete: sample.limit().is_none(),
-            intake_is_of_visit: false,
             may_hide_all_traits: false,
             changing_states: Vec::new(),
             disclosures: Vec::new(),

@@ -14,7 +14,6 @@ use crate::layout::{Column, Layout, Role};
 pub(crate) fn salts(layout: &Layout, guide: &Guide) -> Vec<u32> {
     let mut seen = BTreeMap::new();
     let salt = |(at, column): (usize, &Column)| match column.kind {
-        _ if !guide.separates_columns => 0,
         None | Some(Kind::Measure) => u32::from(guide.column(at)) << 1,
         Some(kind) if column.role == Role::Demographic => {
             *seen.entry(kind).and_modify(|salt| *salt += 2).or_insert(0)

@@ -10,10 +10,9 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::account::Entry;
-use medveil_deid_core::assess::{Grade, Knowledge, Measurement, convention};
+use medveil_deid_core::assess::{Grade, Knowledge, LinkedFigure, Measurement, convention};
 use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 use medveil_schema::Schema;
 
@@ -64,9 +63,6 @@ pub struct Linker {
     exposure: f64,
     threads: NonZeroUsize,
     relies_on_shift: bool,
-    compares_survival: bool,
-    /// Whether patients without visits are looked for by their other records.
-    has_stand_ins: bool,
     accounts: BTreeMap<String, Vec<Entry>>,
     guide: Guide,
     /// The current table. Its linked events, headcount and kinship include the earlier ones.
@@ -78,7 +74,6 @@ pub struct Linker {
     places: Vec<Place>,
     /// By sampled patient; empty unless the study has earlier deliveries.
     arrivals: HashMap<u64, Arrival>,
-    intake_is_of_visit: bool,
     may_hide_all_traits: bool,
     had_disclosures: bool,
     changing_states: BTreeSet<Place>,
@@ -143,14 +138,12 @@ impl Linker {
     /// The plan's `max-risk`, or the lower limit of the request for which it was strengthened.
     pub fn limit(plan: &Plan) -> Option<f64> {
         let own = plan.privacy.as_ref()?.max_risk?;
-        let case = plan.case().filter(|_| Rules::of_plan(plan).limits_measured_risk);
-        Some(case.map_or(own, |case| own.min(f64::from(case.risk_ppm()) / 1e6)))
+        Some(plan.case().map_or(own, |case| own.min(f64::from(case.risk_ppm()) / 1e6)))
     }
 
     /// The study's key decides which patients are sampled.
     pub fn new(plan: &Plan, study: &Study) -> Linker {
-        let rules = Rules::of_plan(plan);
-        let schema = study.extract().filter(|_| rules.describes_variables).map(|all| all.schema());
+        let schema = study.extract().map(|all| all.schema());
         let mut columns =
             schema.into_iter().flat_map(|all| all.tables()).flat_map(|table| &table.columns);
         let key = study.subkey(&["risk-sample"]);
@@ -160,18 +153,9 @@ impl Linker {
             exposure: 1.0 / convention(plan.head.release_model).cell_size as f64,
             threads: NonZeroUsize::MIN,
             relies_on_shift: plan.relies_on_shift(),
-            compares_survival: rules.shifts_every_date,
-            has_stand_ins: rules.follows_dictionary,
             accounts: BTreeMap::new(),
             guide: Guide {
                 seed,
-                separates_columns: rules.follows_dictionary,
-                reads_whole_texts: rules.follows_dictionary,
-                skips_thresholds: rules.records.keeps_clinical_facts,
-                // A narrow band hides just one year, which other columns may give back.
-                year_tolerance: u32::from(!rules.keeps_values_true),
-                reads_gendered_words: rules.describes_variables,
-                asks_every_record: rules.describes_variables,
                 has_derived: columns.any(|column| column.is_derived()),
                 has_groups: schema.is_some_and(|all| all.has_groups()),
                 ..Guide::default()
@@ -181,8 +165,7 @@ impl Linker {
             columns: Vec::new(),
             places: Vec::new(),
             arrivals: HashMap::default(),
-            intake_is_of_visit: rules.allows_increments,
-            may_hide_all_traits: rules.keeps_values_true && plan.recodes_locally(),
+            may_hide_all_traits: plan.recodes_locally(),
             had_disclosures: false,
             changing_states: schema.map(changing_states).unwrap_or_default(),
             relatives: PatientSet::default(),
@@ -295,9 +278,7 @@ impl Linker {
     /// Also counts what becomes of every value, and apart for these patients.
     #[must_use]
     pub fn with_account(mut self, plan: &Plan, newcomers: Vec<u64>, waiting: Vec<u64>) -> Linker {
-        self.guide.account = Rules::of_plan(plan)
-            .follows_dictionary
-            .then(|| AccountTerms::new(plan, newcomers, waiting));
+        self.guide.account = Some(AccountTerms::new(plan, newcomers, waiting));
         self
     }
 
@@ -332,18 +313,7 @@ impl Linker {
         assert!(!self.guide.is_for_breakdown, "a measurement needs the whole sample");
         let table = self.table();
         let population = self.population(&table, &|_| true);
-        let analyse = || {
-            let mut figures = usefulness::figures(&population);
-            if self.compares_survival {
-                let terms = self.guide.account.as_ref();
-                let due = population
-                    .histories
-                    .iter()
-                    .filter(|own| !terms.is_some_and(|terms| terms.is_waiting(own.person.patient)));
-                figures.extend(usefulness::survival(due));
-            }
-            figures
-        };
+        let analyse = || self.usefulness(&population);
         let mut measurement = self.measurement.clone();
         measurement.patients = table.released.total();
         let search = || self.search(&population, &mut measurement);
@@ -352,13 +322,10 @@ impl Linker {
     }
 
     /// Searches with the plan's own assumption; `None` unless that finds more than `limit`.
-    pub fn breakdown(&self, limit: f64) -> Option<Breakdown> {
-        self.breakdown_while(limit, &|_| true)
-    }
-
-    /// The same, but adds [echoes](Breakdown::echoes) only while `needs_echo` asks for another.
-    /// Each costs a whole search.
-    pub fn breakdown_while(
+    ///
+    /// It adds [echoes](Breakdown::echoes) only while `needs_echo` asks for another, since each
+    /// costs a whole search.
+    pub fn breakdown(
         &self,
         limit: f64,
         needs_echo: &dyn Fn(&Breakdown) -> bool,
@@ -427,7 +394,17 @@ impl Linker {
     pub fn meets_limit_as_overruled(&self) -> bool {
         let limit =
             self.measurement.limit.filter(|_| self.columns.iter().any(|own| own.is_overruled));
-        limit.is_some_and(|limit| self.breakdown_while(limit, &|_| false).is_none())
+        limit.is_some_and(|limit| self.breakdown(limit, &|_| false).is_none())
+    }
+
+    fn usefulness(&self, population: &Population<'_>) -> Vec<LinkedFigure> {
+        let terms = self.guide.account.as_ref();
+        let histories = population.histories.iter();
+        let due = histories
+            .filter(|own| !terms.is_some_and(|terms| terms.is_waiting(own.person.patient)));
+        let mut figures = usefulness::figures(population);
+        figures.extend(usefulness::survival(due));
+        figures
     }
 
     fn search_unlinked(&mut self, sample: &EventSample) {
@@ -500,14 +477,11 @@ impl Linker {
         for history in &mut population.histories {
             history.arrival = self.arrivals.get(&history.person.patient).copied();
         }
-        population.intake_is_of_visit = self.intake_is_of_visit;
         population.may_hide_all_traits = self.may_hide_all_traits;
         let places = (0..=ColumnId::MAX).zip(&self.places);
         population.changing_states =
             places.filter(|(_, it)| self.changing_states.contains(it)).map(|(at, _)| at).collect();
-        if self.has_stand_ins {
-            population.add_stand_ins();
-        }
+        population.add_stand_ins();
         if self.guide.has_derived {
             population.disclosures = derived::disclosures(&population, counted);
             population.derived_disclosures = population.disclosures.len();

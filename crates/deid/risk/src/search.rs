@@ -117,7 +117,8 @@ impl<'a> PatientSearch<'a> {
     fn candidates(&self, knowledge: (Knowledge, DatePairing), clues: &[u64]) -> Vec<CandidateView> {
         let knows_no_visit =
             matches!(knowledge.0, Knowledge::Demographics | Knowledge::NamedColumns);
-        let knows_intake = !(knows_no_visit && self.population.intake_is_of_visit);
+        // The month of joining is known only with a visit, and not with demographics.
+        let knows_intake = !knows_no_visit;
         // Absent patients share only their labels with the present ones.
         let has_cover = knows_no_visit && !self.knows_unconfirmed;
         let mut all = Vec::new();

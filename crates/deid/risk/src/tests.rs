@@ -286,11 +286,11 @@ fn the_column_that_tells_most_is_offered_first() {
     let (mut linker, rows) = (linker(), Vec::from_iter((0..1000).map(row)));
     let columns = [place(), diagnosis(), content.clone(), content];
     add_table(&mut linker, &columns, [(0, &rows[..])].into_iter());
-    let found = linker.breakdown(0.2).unwrap();
+    let found = linker.breakdown(0.2, &|_| true).unwrap();
     assert!(found.grade.guess > 0.9);
     assert_eq!(found.echoes[0].columns, [("visits.csv".to_owned(), 3)]);
-    assert!(found.echoes[0].guess < 0.2 && linker.breakdown(1.0).is_none());
-    let first = linker.breakdown_while(0.2, &|found| found.echoes.is_empty()).unwrap();
+    assert!(found.echoes[0].guess < 0.2 && linker.breakdown(1.0, &|_| true).is_none());
+    let first = linker.breakdown(0.2, &|found| found.echoes.is_empty()).unwrap();
     assert_eq!((first.echoes.len(), first.echoes[0].guess), (1, found.echoes[0].guess));
 }
 
@@ -309,7 +309,7 @@ fn scattered_records_give_the_same_figures_with_any_blocks_and_threads() {
         let blocks = rows.chunks(size).enumerate().map(|(at, rows)| (at * size, rows));
         add_table(&mut linker, &columns, blocks.rev());
         let measurement = linker.measure();
-        let rehearsed = linker.breakdown(0.0).unwrap().grade;
+        let rehearsed = linker.breakdown(0.0, &|_| true).unwrap().grade;
         assert_eq!(measurement.grade(Knowledge::OneVisit), Some(&rehearsed));
         measurement
     });
@@ -376,7 +376,7 @@ fn a_sample_for_a_breakdown_gives_the_same_breakdown() {
     let rows = Vec::from_iter((0..900).map(row));
     let [whole, narrow] = [linker(), linker().for_breakdown()].map(|mut linker| {
         add_table(&mut linker, &columns, [(0, &rows[..])].into_iter());
-        format!("{:?}", linker.breakdown(0.0).unwrap())
+        format!("{:?}", linker.breakdown(0.0, &|_| true).unwrap())
     });
     assert_eq!(whole, narrow);
 }

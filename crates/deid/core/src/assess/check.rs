@@ -83,13 +83,6 @@ pub enum Breach {
         /// The plan's `average-risk`.
         limit: f64,
     },
-    /// A recipient who knows the values that the plan says would find too many persons.
-    Found {
-        /// The share of persons whom he would find by picking one of the possible matches.
-        measured: f64,
-        /// The plan's `max-risk`.
-        limit: f64,
-    },
     /// No generalisation satisfies every model.
     Unsatisfiable {
         /// The number of records that the search was allowed to suppress.
@@ -165,16 +158,8 @@ pub fn check(
     {
         breaches.push(Breach::Suppression { measured: assessment.suppressed(), limit });
     }
-    // Shifted dates and times of day reveal persons in ways that the classes do not show.
-    let found = assessment.found.as_ref().zip(privacy.max_risk).and_then(|(found, limit)| {
-        // Classes of exactly k add up to the limit, give or take a rounding error.
-        (found.guess > limit + 1e-9).then_some(Breach::Found { measured: found.guess, limit })
-    });
     // Without quasi-identifiers or records, there are no classes.
-    let Some(risk) = &assessment.after else {
-        breaches.extend(found);
-        return breaches;
-    };
+    let Some(risk) = &assessment.after else { return breaches };
     let models = breaches.len();
     if let Some(limit) = privacy.max_risk {
         let words = format!("max-risk={limit}");
@@ -187,7 +172,6 @@ pub fn check(
     for model in &privacy.models {
         breaches.extend(check_model(model, risk, search));
     }
-    breaches.extend(found);
     match search {
         Some(SearchResult::Nothing { allowed, records, best, .. }) => {
             breaches.push(Breach::Unsatisfiable {
@@ -369,13 +353,6 @@ impl Breach {
                 "the persons have an average re-identification risk of {measured:.4}; the plan \
                  allows {limit}",
                 "平均重标识风险为 {measured:.4}，方案允许的上限为 {limit}"
-            ),
-            Breach::Found { measured, limit } => words!(
-                "a recipient who knows what the plan says would find {:.1} % of the persons; the \
-                 plan allows {:.1} %",
-                "掌握方案所述信息的接收方可找到 {:.1}% 的人，方案允许的上限为 {:.1}%",
-                measured * 100.0,
-                limit * 100.0
             ),
             Breach::Unsatisfiable { allowed, records, best } => {
                 let Words { en, zh } = match best {

@@ -76,8 +76,7 @@ impl<'a> SampledColumn<'a> {
             column.moments = all.clone().map(|code| column.read_moment(source, code)).collect();
         }
         if matches!(layout.role, Role::Demographic | Role::Visit) {
-            let tolerance = source.guide.year_tolerance;
-            column.facts = all.map(|code| column.read_fact(code, salt, tolerance)).collect();
+            column.facts = all.map(|code| column.read_fact(code, salt)).collect();
         }
         column
     }
@@ -132,7 +131,7 @@ impl<'a> SampledColumn<'a> {
         })
     }
 
-    fn read_fact(&self, code: usize, salt: u32, tolerance: u32) -> Option<Fact> {
+    fn read_fact(&self, code: usize, salt: u32) -> Option<Fact> {
         let SampledCell { raw, released, is_released } = self.cells[code];
         if self.layout.is_shifted
             || self.layout.role == Role::Demographic && !is_released
@@ -140,8 +139,7 @@ impl<'a> SampledColumn<'a> {
         {
             return None;
         }
-        let (value, is_shown) =
-            value_of(self.layout.kind, [raw, released], self.dates(code), tolerance);
+        let (value, is_shown) = value_of(self.layout.kind, [raw, released], self.dates(code));
         let state = match (is_shown, is_released) {
             (true, _) => FactVisibility::Shown,
             (false, true) => FactVisibility::Hidden,
@@ -196,12 +194,7 @@ fn filled_cells(
 
 /// The value of a fact, and whether the release shows it. Ages stay numbers, so that the first can
 /// be found. Of a birth date only the year can be read from other columns.
-pub(super) fn value_of(
-    kind: Option<Kind>,
-    cell: [&str; 2],
-    dates: CellDates<'_>,
-    tolerance: u32,
-) -> (u32, bool) {
+pub(super) fn value_of(kind: Option<Kind>, cell: [&str; 2], dates: CellDates<'_>) -> (u32, bool) {
     let number = match kind {
         Some(Kind::Age) => cell.map(|text| text.trim().parse::<f32>().ok().map(|age| age as u32)),
         Some(Kind::BirthDate) => [0, 1].map(|side| {
@@ -211,9 +204,7 @@ pub(super) fn value_of(
         _ => [None; 2],
     };
     match number {
-        [Some(raw), released] => {
-            (raw, released.is_some_and(|shown| shown.abs_diff(raw) <= tolerance))
-        }
+        [Some(raw), released] => (raw, released == Some(raw)),
         _ => (mentions::fingerprint(cell[0]), cell[0] == cell[1]),
     }
 }

@@ -21,9 +21,7 @@ impl SampledBlock<'_> {
         let mut further = self.copies(Role::Demographic);
         self.add_answers(&mut further);
         self.add_mentions(&mut further);
-        if self.source.guide.reads_gendered_words {
-            self.add_gendered_words(&mut further);
-        }
+        self.add_gendered_words(&mut further);
         self.facts(Role::Demographic, self.person_spans(), further)
     }
 
@@ -86,13 +84,12 @@ impl SampledBlock<'_> {
 
     /// A recipient knows a patient's race no less if a questionnaire states it.
     fn add_answers(&self, facts: &mut RecordFacts) {
-        let tolerance = self.source.guide.year_tolerance;
         for &(row, at, kind) in &self.source.block.answers {
             let Some(record) = self.selection.released_record(row) else { continue };
             let Some(column) = self.column(at) else { continue };
             let SampledCell { raw, released, .. } = column.cell(record);
             let label @ 1.. = label(released) else { continue };
-            let (value, is_shown) = value_of(Some(kind), [raw, released], [None; 2], tolerance);
+            let (value, is_shown) = value_of(Some(kind), [raw, released], [None; 2]);
             let state = if is_shown { FactVisibility::Shown } else { FactVisibility::Hidden };
             facts.push((record, Fact { kind: kind as u8, value, state, column: column.id, label }));
         }

@@ -151,8 +151,8 @@ impl<'a> SampledBlock<'a> {
             let (first_event, mut next) = (events.len(), run.records.start);
             for equal in keys[run.records.clone()].chunk_by(u64::eq) {
                 let span = next..next + equal.len();
-                let asked = if self.source.guide.asks_every_record { span.len() } else { 1 };
-                let visit = self.selection.records[next..][..asked].iter().find_map(|it| it.visit);
+                let visit =
+                    self.selection.records[span.clone()].iter().find_map(|record| record.visit);
                 events.push(Event {
                     standing: visit.map_or(unnumbered, |_| VisitLikeness::Visit),
                     records: self.released_count(&span),

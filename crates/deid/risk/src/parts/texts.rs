@@ -6,7 +6,6 @@ use medveil_schema::has_gendered_word;
 use super::SampledBlock;
 use super::facts::RecordFacts;
 use crate::event::{ANY_AGE, ColumnId, Fact, FactVisibility};
-use crate::guide::Guide;
 use crate::layout::Role;
 use crate::mentions;
 
@@ -28,7 +27,7 @@ impl SampledBlock<'_> {
                     hidden.clear();
                     hidden.extend(own.map(|fact| (fact.kind, fact.value)));
                     hidden.extend(run.hidden);
-                    add_told(self.source.guide, text, &hidden, &mut told);
+                    add_told(text, &hidden, &mut told);
                 }
                 facts.extend(told.drain(..).map(|it| (run.records.start, mention(it, column.id))));
             }
@@ -75,7 +74,7 @@ impl SampledBlock<'_> {
 }
 
 /// Adds the kind and value of each `hidden` fact that a text tells, and of any age in it.
-fn add_told(guide: &Guide, text: &str, hidden: &[(u8, u32)], told: &mut Vec<(u8, u32)>) {
+fn add_told(text: &str, hidden: &[(u8, u32)], told: &mut Vec<(u8, u32)>) {
     let opening = mentions::opening(text);
     if !hidden.iter().all(|fact| told.contains(fact)) {
         mentions::each_phrase(&opening, |phrase| {
@@ -86,16 +85,16 @@ fn add_told(guide: &Guide, text: &str, hidden: &[(u8, u32)], told: &mut Vec<(u8,
             }
         });
     }
-    let is_thorough = guide.reads_whole_texts;
-    let sex = hidden.iter().find(|(kind, _)| is_thorough && *kind == SEX);
+    let sex = hidden.iter().find(|(kind, _)| *kind == SEX);
     let implied = sex.filter(|sex| !told.contains(sex) && mentions::implies_sex(text));
     told.extend(implied);
     if told.contains(&AGE) {
         return;
     }
-    let has_age = mentions::has_age(&opening)
-        || is_thorough && (mentions::has_age(text) || mentions::has_informal_age(text));
-    if has_age && !(guide.skips_thresholds && mentions::has_only_thresholds(text)) {
+    let has_age =
+        mentions::has_age(&opening) || mentions::has_age(text) || mentions::has_informal_age(text);
+    // Cleaned texts keep thresholds of age, which tell nobody's own.
+    if has_age && !mentions::has_only_thresholds(text) {
         told.push(AGE);
     }
 }
