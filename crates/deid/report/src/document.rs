@@ -34,12 +34,8 @@ pub struct Document {
 
 impl Document {
     /// The steward's document on a run, with the recipient and the workload of its study.
-    pub fn new(report: &Report, study: &Study) -> Self {
-        Document::measured(report, study, study.measurement().as_ref())
-    }
-
-    /// The same with the measurement that the run has returned.
-    pub fn measured(report: &Report, study: &Study, measurement: Option<&Measurement>) -> Self {
+    /// `measurement` is `None` if the run ended before it measured its release.
+    pub fn new(report: &Report, study: &Study, measurement: Option<&Measurement>) -> Self {
         let mut document = Document::for_recipient(report, study.recipient(), measurement);
         let handover = study.handover();
         (document.manifest.recipient, document.manifest.purpose) =
@@ -71,8 +67,8 @@ impl Document {
             let own = level(assessment, report.plan.release_model, &recipient);
             // A table is no safer than the release to which it can be joined.
             evaluation.level = grading.cap().map_or(own, |cap| cap.min(own));
-            let has_estimate = assessment.found.is_some() && report.exact;
-            measurement.into_iter().filter(|_| has_estimate).for_each(|all| file.adopt(all));
+            let states_found = assessment.found.is_some() && report.exact;
+            measurement.into_iter().filter(|_| states_found).for_each(|all| file.adopt(all));
         }
         let variables = measurement.map_or(&[][..], |all| &all.variables);
         Document {

@@ -30,8 +30,7 @@ fn why(found: &Searched) -> Vec<Words> {
         return said;
     }
     if LocalRecoding::new(found).is_some() {
-        let has_bands = found.columns.iter().any(|column| column.hierarchy.contains("band"));
-        return vec![LocalRecoding::caveat(has_bands).into()];
+        return vec![LocalRecoding::CAVEAT.into()];
     }
     let nodes = found.comparison.lattice_size;
     say(

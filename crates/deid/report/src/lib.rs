@@ -14,7 +14,6 @@
 //! `manifest` lists everything that leaves. `recoding` describes local recoding, and `variables`
 //! what is left of each variable. `needs` and `risks` arrange both for those who decide.
 
-use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{
     Assessment, Breach, Earlier, Evaluation, Joined, Measurement, Recipient, evaluate,
 };
@@ -421,7 +420,7 @@ impl Verdict {
 }
 
 impl FileReport {
-    /// Gives a table the figures of the whole release, in place of an estimate of its own.
+    /// Gives a table the figures of the whole release.
     pub fn adopt(&mut self, measurement: &Measurement) {
         let grade = measurement.stated_grade();
         let assessment = self.assessment.as_mut().filter(|table| table.identified.is_empty());
@@ -465,7 +464,7 @@ impl FileReport {
         let mut report = FileReport {
             warnings: warning::of_table(plan, outcome),
             assessment: Some(outcome.assessment.clone().with_identified_risk()),
-            reasons: evaluation.breaches.iter().map(|breach| with_advice(breach, &items)).collect(),
+            reasons: evaluation.breaches.iter().map(words_of).collect(),
             evaluation: Some(evaluation),
             loss,
             search: outcome.search.as_ref().and_then(SearchResult::found).map(Generalised::new),
@@ -571,36 +570,6 @@ impl Item {
             counts: done.counts,
         }
     }
-}
-
-/// A breach of a table, with advice that fits the treatment of its columns.
-fn with_advice(breach: &Breach, items: &[Item]) -> Words {
-    let mut words = words_of(breach);
-    if !matches!(breach, Breach::Found { .. }) {
-        return words;
-    }
-    let shifted = || items.iter().filter(|item| Change::of(&item.action) == Change::Shifted);
-    let dates: Vec<String> = shifted().map(|item| format!("`{}`", item.place)).collect();
-    if dates.is_empty() {
-        words.en += "; generalise or remove the dates, department or diagnosis, or release more \
-                     patients together";
-        words.zh += "；请泛化或删除日期、科室或诊断，或一次发布更多患者";
-        return words;
-    }
-    words.en += &format!(
-        "; shifted dates still show roughly when something happened: in a copy of the plan, give \
-         {} the action `redact`, or release more patients together",
-        dates.join(", ")
-    );
-    words.zh += &format!(
-        "；平移后的日期仍会透露大致时间：请复制方案并对 {} 使用 `redact`，或一次发布更多患者",
-        dates.join("、")
-    );
-    if shifted().any(|item| item.parameters["keep-time"] != false) {
-        words.en += "; if they have times of day, first try `shift-date = { keep-time = false }`";
-        words.zh += "；若日期含时刻，可先尝试 `shift-date = { keep-time = false }`";
-    }
-    words
 }
 
 /// A breach in both languages. A report states risks as percentages.

@@ -12,29 +12,19 @@ impl<'a> LocalRecoding<'a> {
     /// What an analyst must know about such a table.
     pub const CAVEAT: Text = Text {
         en: "Local recoding puts similar patients into classes and generalises each class \
-             separately, so a column can mix exact and coarser values. A class mean is not the \
-             patient's own value, and means understate the variance. Rare values are generalised \
-             first, so their counts are too low. A suppressed cell is an asterisk; it is empty in \
-             numeric columns and in classes with a missing value, so an empty cell need not have \
-             been missing in the source. Further diagnoses and procedures are omitted where their \
-             number would identify a visit, so comorbidities are undercounted. \
-             Bands can overlap: 80+ beside 80-89 means any age from 80. A mean birth date is \
-             moved back where an event in its class would precede it, which overstates ages. \
-             Under plans before version 4 it can still follow a patient's early visits.",
+             separately, so a column can mix exact and coarser values. A coarser value is a wider \
+             category, or the middle of a band that contains the true value. Bands can overlap. A \
+             frozen label does not follow later corrections of the source. Rare values are \
+             generalised first, so their counts are too low. A suppressed cell is an asterisk or \
+             empty, so an empty cell need not have been missing in the source. Where visits are \
+             recoded, further diagnoses and procedures may be omitted, so comorbidities are \
+             undercounted.",
         zh: "局部重编码将相似的患者归入等价类并逐类泛化，因此同一列中可能既有精确值也有较粗的值。\
-             类内均值不是患者本人的取值，且会低估方差。罕见值最先被泛化，其计数会偏低。\
-             被抑制的单元格写作星号；在数值列和含缺失值的等价类中则留空，\
-             因此空单元格不一定表示原始数据缺失。\
-             若其他诊断或手术的个数足以识别某次就诊，则将其省略，因此合并症计数会偏低。\
-             区间可能重叠：与 80-89 并存的 80+ 表示 80 岁及以上的任何年龄。\
-             出生日期的均值若晚于类内的事件日期，则相应提前，年龄因此偏大；\
-             第 4 版之前的方案中，它仍可能晚于患者早年的就诊。",
+             较粗的值是更宽的类别，或真实值所在区间的中点；区间可能重叠。\
+             已冻结的取值不随原始数据此后的更正而改变。罕见值最先被泛化，其计数会偏低。\
+             被抑制的单元格写作星号或留空，因此空单元格不一定表示原始数据缺失。\
+             就诊经过重编码时，其他诊断和手术可能被省略，合并症计数会偏低。",
     };
-
-    /// The same for the rules of a release, which write either bands or means.
-    pub fn caveat(has_bands: bool) -> Text {
-        if has_bands { CAVEAT_OF_BANDS } else { Self::CAVEAT }
-    }
 
     /// `None` if the search generalised whole columns.
     pub fn new(search: &'a Searched) -> Option<Self> {
@@ -77,24 +67,8 @@ impl<'a> LocalRecoding<'a> {
     }
 }
 
-const CAVEAT_OF_BANDS: Text = Text {
-    en: "Local recoding puts similar patients into classes and generalises each class separately, \
-         so a column can mix exact and coarser values. A coarser value is a wider category, or \
-         the middle of a band that contains the true value. Bands can overlap. A frozen label \
-         does not follow later corrections of the source. Rare values are generalised first, so \
-         their counts are too low. A suppressed cell is an asterisk or empty, so an empty cell \
-         need not have been missing in the source. Where visits are recoded, further diagnoses \
-         and procedures may be omitted, so comorbidities are undercounted.",
-    zh: "局部重编码将相似的患者归入等价类并逐类泛化，因此同一列中可能既有精确值也有较粗的值。\
-         较粗的值是更宽的类别，或真实值所在区间的中点；区间可能重叠。\
-         已冻结的取值不随原始数据此后的更正而改变。罕见值最先被泛化，其计数会偏低。\
-         被抑制的单元格写作星号或留空，因此空单元格不一定表示原始数据缺失。\
-         就诊经过重编码时，其他诊断和手术可能被省略，合并症计数会偏低。",
-};
-
 fn method(column: &SearchedColumn) -> Text {
     match column.hierarchy.as_str() {
-        "mean" => Text::new("class mean", "取类内均值"),
         "band" => {
             Text::new("the middle of a band that contains the true value", "取真实值所在区间的中点")
         }
@@ -109,10 +83,6 @@ fn method(column: &SearchedColumn) -> Text {
         "range" => Text::new(
             "bands merged where needed, so they can overlap",
             "按需合并区间，区间可能重叠",
-        ),
-        "first-age-mean" => Text::new(
-            "age at the patient's first record in every row, as a class mean",
-            "各行均为患者首条记录时的年龄，取类内均值",
         ),
         "first-age-range" => Text::new(
             "age at the patient's first record in every row, bands merged where needed, so they \

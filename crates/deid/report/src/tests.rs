@@ -1,5 +1,6 @@
 //! Reports on real runs of the CSV executor, with hostile names and random values.
 
+use std::io::{Seek as _, Write as _};
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
@@ -7,7 +8,7 @@ use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{Protection, deidentify_csv};
+use medveil_table::{Csv, Protection, TableContext, TableFormat, Terms};
 use proptest::prelude::*;
 
 use crate::*;
@@ -63,17 +64,13 @@ fn run(plan: &Plan, csv: &str) -> Report {
         cancelled: &cancelled,
         progress: &|_| {},
     };
-    let outcome = deidentify_csv(
-        csv.as_bytes(),
-        None,
-        &mut Vec::new(),
-        plan,
-        &study,
-        &keys,
-        Protection::default(),
-        &job,
-    )
-    .unwrap();
+    let terms = Terms { plan, study: &study, keys: &keys, beside: TableContext::default() };
+    let protection = Protection::default();
+    let mut input = tempfile::tempfile().unwrap();
+    input.write_all(csv.as_bytes()).unwrap();
+    input.rewind().unwrap();
+    let size = csv.len() as u64;
+    let outcome = Csv.deidentify(input, size, &mut Vec::new(), &terms, protection, &job).unwrap();
     let file = FileReport::of_table("t.csv", plan, &outcome);
     Report::new(plan, "s", vec![file]).at("2026-01-02").bound_to([1; 32], [2; 32])
 }
@@ -532,20 +529,6 @@ fn kept_identifiers_make_the_verdict_red_and_the_risk_certain() {
 }
 
 #[test]
-fn a_refusal_names_the_dates_and_gives_advice_that_helps() {
-    let rows: String = (0..5).map(|i| format!("P100{i},{}-03-14\n", 1990 + 7 * i)).collect();
-    let reasons = |action: &str| {
-        let rule = format!("[[rule]]\nmatch = {{ column = 'death_date' }}\naction = {action}");
-        let plan = plan(&format!("{rule}\n[privacy]\nknows = 'one-visit'\nmax-risk = 0.25"));
-        run(&plan, &format!("patient_id,death_date\n{rows}")).files.remove(0).reasons
-    };
-    assert!(reasons("'shift-date'")[0].en.contains("keep-time"));
-    let advice = &reasons("{ shift-date = { keep-time = false } }")[0].en;
-    assert!(advice.contains("`death_date` the action `redact`") && !advice.contains("keep-time"));
-    assert_eq!(reasons("'redact'"), []);
-}
-
-#[test]
 fn a_join_with_a_small_class_lowers_the_level_of_the_release() {
     let plan = plan(ASKED);
     let level = |min_class| {
@@ -582,7 +565,7 @@ fn local_recoding_is_explained_without_levels_or_a_claim_of_optimality() {
     let found = serde_json::json!({
         "metric": "local", "score": 0.4, "suppressed": 0, "allowed": 0, "classes": 6, "models": [],
         "columns": [{
-            "column": "k0", "hierarchy": "mean", "level": 1, "highest": 1, "values": 2, "labels": 2,
+            "column": "k0", "hierarchy": "band", "level": 1, "highest": 1, "values": 2, "labels": 2,
             "loss": 0.6
         }]
     });
@@ -590,9 +573,12 @@ fn local_recoding_is_explained_without_levels_or_a_claim_of_optimality() {
     report.files[0].search = Some(Generalised::new(&serde_json::from_value(found).unwrap()));
     assert_eq!(report.files[0].lost_columns(), ["k0"]);
     let warnings = warning::on_utility(&report.files[0]);
-    assert_eq!(warnings[1].words.en, "recoded class by class: k0 (class mean)");
+    assert_eq!(
+        warnings[1].words.en,
+        "recoded class by class: k0 (the middle of a band that contains the true value)"
+    );
     let html = report.leaving().to_html(Language::En);
-    assert!(html.contains("understate the variance") && html.contains("取类内均值"));
+    assert!(html.contains("Bands can overlap") && html.contains("取真实值所在区间的中点"));
     assert!(!html.contains("combinations of levels") && !html.contains("Level 0"));
 }
 
