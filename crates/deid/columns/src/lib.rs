@@ -7,7 +7,6 @@
 //! Between passes it is a [`PackedColumn`]: in memory up to the budget of a [`SpillStore`], and
 //! beyond that in its encrypted file.
 
-
 mod column;
 mod encoder;
 mod packed;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use medveil_errors::{Coded, Message, message, phrase, recall};
+use medveil_errors::{Coded, Message, message, phrase};
 
 /// The reason why a workbook cannot be read.
 #[derive(Debug)]
@@ -38,14 +38,13 @@ pub enum Fault {
     )]
     #[coded(
         "input.damaged",
-        "工作簿已损坏或不完整（{}）；请用 Excel 或 LibreOffice 打开并重新保存",
-        recall(_0)
+        "工作簿已损坏或不完整（{_0}）；请用 Excel 或 LibreOffice 打开并重新保存"
     )]
-    Damaged(&'static str),
+    Damaged(Message),
     /// Its format is not supported.
     #[error("{0} is not supported; save it as an Excel workbook (.xlsx)")]
-    #[coded("input.unsupported", "不支持{}；请另存为 Excel 工作簿（.xlsx）", recall(_0))]
-    Kind(&'static str),
+    #[coded("input.unsupported", "不支持{_0}；请另存为 Excel 工作簿（.xlsx）")]
+    Kind(Message),
     /// A part would take too much memory.
     #[error(
         "{part} of the workbook takes more than {limit} MB; split it, or save the sheet as CSV"
@@ -96,8 +95,8 @@ pub enum Fault {
     Uncalculated,
     /// A table that is larger than a sheet.
     #[error("the table has more {0} than a sheet can hold; write it as CSV")]
-    #[coded("workbook.full", "表的{}超出工作表的上限；请改为输出 CSV", recall(_0))]
-    Full(&'static str),
+    #[coded("workbook.full", "表的{_0}超出工作表的上限；请改为输出 CSV")]
+    Full(Message),
     /// A table below another one.
     #[error("a second table begins here, below another one; give each table a sheet of its own")]
     #[coded("workbook.layout", "此处是上下排列的第二个表；请将每个表放在单独的工作表中")]

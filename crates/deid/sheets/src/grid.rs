@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Write};
 use std::ops::Range;
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_scratch::{Spool, Spooled};
 use memchr::{memchr_iter, memchr3};
 
@@ -124,7 +124,7 @@ impl Grid {
             |fault| SheetError { place: Place { sheet: None, cell: Some((row, column)) }, fault };
         let behind = self.cells.last().is_some_and(|(last, _)| row == self.row && *last >= column);
         if row < self.row || behind {
-            return Err(at(Fault::Damaged(term("cells out of order", "单元格顺序错误"))));
+            return Err(at(Fault::Damaged(phrase!("cells out of order", "单元格顺序错误"))));
         }
         if row > self.row {
             self.end_row()?;

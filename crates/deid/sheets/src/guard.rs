@@ -4,6 +4,8 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
 use std::sync::Once;
 
+use medveil_errors::phrase;
+
 use crate::error::{Fault, SheetError};
 
 thread_local! {
@@ -28,5 +30,5 @@ pub(crate) fn catch_panics<T>(
     // The caller gives up the workbook after a fault, so no broken state is used.
     let result = catch_unwind(AssertUnwindSafe(read));
     READING.set(before);
-    result.unwrap_or_else(|_| Err(Fault::Damaged("a record").into()))
+    result.unwrap_or_else(|_| Err(Fault::Damaged(phrase!("a record", "记录有误")).into()))
 }

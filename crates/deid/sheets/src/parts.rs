@@ -4,7 +4,7 @@
 use std::io::{BufRead, BufReader, Cursor, Read, Write as _};
 use std::rc::Rc;
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_scratch::Content;
 use memchr::memmem::Finder;
 use quick_xml::events::{BytesStart, Event};
@@ -61,7 +61,7 @@ impl Parts {
             }
         }
         if binary {
-            return Err(Fault::Kind(term(
+            return Err(Fault::Kind(phrase!(
                 "a binary Excel workbook (.xlsb)",
                 "二进制 Excel 工作簿（.xlsb）",
             ))
@@ -117,7 +117,7 @@ impl Parts {
             Some(())
         })?;
         match merged.len() > MERGED {
-            true => Err(Fault::Damaged(term("too many merged cells", "合并单元格过多")).into()),
+            true => Err(Fault::Damaged(phrase!("too many merged cells", "合并单元格过多")).into()),
             false => Ok(merged),
         }
     }
@@ -226,7 +226,7 @@ impl Parts {
 }
 
 pub(crate) fn damaged() -> SheetError {
-    Fault::Damaged(term("a part is missing or broken", "部分内容缺失或损坏")).into()
+    Fault::Damaged(phrase!("a part is missing or broken", "部分内容缺失或损坏")).into()
 }
 
 /// Calls `found` with each opening tag, until the one named `last`. A tag that `found` cannot read

@@ -7,7 +7,7 @@
 use std::io::Read;
 
 use calamine::{ExcelDateTime, ExcelDateTimeType};
-use medveil_errors::term;
+use medveil_errors::phrase;
 use memchr::{memchr, memchr_iter, memmem};
 
 use crate::error::{Fault, SheetError};
@@ -430,7 +430,7 @@ impl<R: Read> Window<R> {
         match self.input.read(&mut self.buffer[self.end..]) {
             Ok(0) => Err(NotReadable::Unusual),
             Err(_) => Err(NotReadable::Fault(
-                Fault::Damaged(term("its compressed parts", "压缩数据有误")).into(),
+                Fault::Damaged(phrase!("its compressed parts", "压缩数据有误")).into(),
             )),
             Ok(read) => {
                 self.end += read;

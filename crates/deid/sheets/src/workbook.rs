@@ -7,7 +7,7 @@ use calamine::{
     Data, DataRef, ExcelDateTimeType, Ods, OdsError, Range, Reader, SheetType, SheetVisible, Xls,
     XlsError, XlsOptions, Xlsx, XlsxError,
 };
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_scratch::{Content, Spooled};
 
 use crate::error::{Fault, Place, SheetError, letters};
@@ -325,18 +325,18 @@ fn of_xlsx(error: XlsxError) -> SheetError {
         XlsxError::Io(error) if error.kind() != io::ErrorKind::InvalidData => Fault::File(error),
         XlsxError::Password => Fault::Password,
         XlsxError::Io(_) | XlsxError::Zip(_) => {
-            Fault::Damaged(term("its compressed parts", "压缩数据有误"))
+            Fault::Damaged(phrase!("its compressed parts", "压缩数据有误"))
         }
         XlsxError::Xml(_)
         | XlsxError::XmlEof(_)
         | XlsxError::XmlAttr(_)
-        | XlsxError::Encoding(_) => Fault::Damaged("its XML"),
+        | XlsxError::Encoding(_) => Fault::Damaged(phrase!("its XML", "XML 有误")),
         XlsxError::FileNotFound(_)
         | XlsxError::RelationshipNotFound
         | XlsxError::WorksheetNotFound(_) => {
-            Fault::Damaged(term("a part is missing", "部分内容缺失"))
+            Fault::Damaged(phrase!("a part is missing", "部分内容缺失"))
         }
-        _ => Fault::Damaged(term("a cell or its position", "单元格或其位置有误")),
+        _ => Fault::Damaged(phrase!("a cell or its position", "单元格或其位置有误")),
     };
     fault.into()
 }
@@ -346,9 +346,9 @@ fn of_xls(error: XlsError) -> SheetError {
         XlsError::Io(error) if error.kind() != io::ErrorKind::UnexpectedEof => Fault::File(error),
         XlsError::Password => Fault::Password,
         XlsError::CellLimitExceeded { .. } => {
-            Fault::Damaged(term("cells are too far apart", "单元格相距过远"))
+            Fault::Damaged(phrase!("cells are too far apart", "单元格相距过远"))
         }
-        _ => Fault::Damaged(term("its records", "记录有误")),
+        _ => Fault::Damaged(phrase!("its records", "记录有误")),
     };
     fault.into()
 }
@@ -357,11 +357,11 @@ fn of_ods(error: OdsError) -> SheetError {
     let fault = match error {
         OdsError::Password => Fault::Password,
         OdsError::CellLimitExceeded { .. } => {
-            Fault::Damaged(term("cells are too far apart", "单元格相距过远"))
+            Fault::Damaged(phrase!("cells are too far apart", "单元格相距过远"))
         }
-        OdsError::Zip(_) => Fault::Damaged(term("its compressed parts", "压缩数据有误")),
-        OdsError::FileNotFound(_) => Fault::Damaged(term("a part is missing", "部分内容缺失")),
-        _ => Fault::Damaged("its XML"),
+        OdsError::Zip(_) => Fault::Damaged(phrase!("its compressed parts", "压缩数据有误")),
+        OdsError::FileNotFound(_) => Fault::Damaged(phrase!("a part is missing", "部分内容缺失")),
+        _ => Fault::Damaged(phrase!("its XML", "XML 有误")),
     };
     fault.into()
 }

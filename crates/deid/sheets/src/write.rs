@@ -5,7 +5,7 @@ use std::io::{self, BufRead, Seek, SeekFrom, Write};
 use std::path::Path;
 
 use csv_core::{ReadRecordResult, Reader};
-use medveil_errors::term;
+use medveil_errors::phrase;
 use rust_xlsxwriter::{DocProperties, ExcelDateTime, Workbook, Worksheet, XlsxError};
 use zip::ZipArchive;
 
@@ -132,7 +132,7 @@ fn write_row(
         fault,
     };
     if row >= ROWS {
-        return Err(at(0, Fault::Full(term("rows", "行数"))));
+        return Err(at(0, Fault::Full(phrase!("rows", "行数"))));
     }
     let mut start = 0;
     for (column, end) in (0..).zip(ends) {
@@ -142,13 +142,13 @@ fn write_row(
             continue;
         }
         if column >= COLUMNS {
-            return Err(at(column, Fault::Full(term("columns", "列数"))));
+            return Err(at(column, Fault::Full(phrase!("columns", "列数"))));
         }
         let cell = std::str::from_utf8(cell).map_err(|_| {
-            at(column, Fault::Damaged(term("invalid UTF-8", "文本不是有效的 UTF-8")))
+            at(column, Fault::Damaged(phrase!("invalid UTF-8", "文本不是有效的 UTF-8")))
         })?;
         if cell.len() > LETTERS && cell.encode_utf16().count() > LETTERS {
-            return Err(at(column, Fault::Full(term("characters in a cell", "单元格字符数"))));
+            return Err(at(column, Fault::Full(phrase!("characters in a cell", "单元格字符数"))));
         }
         let written = if is_typed.get(column as usize) == Some(&true) {
             formats.write(sheet, (row, column as u16), cell)
@@ -164,7 +164,7 @@ fn write_row(
 fn of_writer(error: XlsxError, cell: Option<(u32, u32)>) -> SheetError {
     let fault = match error {
         XlsxError::IoError(error) => Fault::File(error),
-        _ => Fault::Full(term("bytes", "字节数")),
+        _ => Fault::Full(phrase!("bytes", "字节数")),
     };
     SheetError { place: Place { sheet: None, cell }, fault }
 }

@@ -25,8 +25,7 @@ pub(super) fn assess(
     (people, done): (&[u64], &TransformedBlock),
     first_record: u64,
 ) -> Part {
-    let (mut part, n) =
-        (Part::of(spec, followed).with_date_orders(&binding.date_orders), rows.rows());
+    let (mut part, n) = (Part::of(spec, followed), rows.rows());
     let quasi_identifiers = || spec.quasi_identifiers.iter();
     let compared = &done.compared(binding, rows);
     let mut before = vec![SEED; n];
@@ -46,7 +45,7 @@ pub(super) fn assess(
             continue;
         }
         let raw = |c: usize| match compared[c].cell(r) {
-            [_, ""] if done.is_null_mark(binding, rows, r, c) => "",
+            [_, ""] if done.is_null_mark(rows, r, c) => "",
             [raw, _] => raw,
         };
         let released = |c: usize| match compared[c].cell(r) {

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use medveil_deid_core::action::{Cell, Change, Effect, GENERALIZE, Method, Secret, Site};
-use medveil_deid_core::assess::{ColumnSpec, Knowledge, Known, Spec, Whose};
+use medveil_deid_core::assess::{ColumnSpec, Knowledge, Spec, Whose};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::detect::ColumnFinding;
@@ -13,7 +13,6 @@ use medveil_deid_core::identity::{Identifier, NumberColumn, PatientIndex};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::persons::SubjectColumn;
 use medveil_deid_core::plan::{Knows, Plan, Unmatched};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{ColumnRoles, KnownAs, Role};
@@ -25,7 +24,7 @@ use crate::names::plan_spelling;
 use crate::watch::WatchedContent;
 
 /// The plan's decisions for all columns of a table.
-pub struct Binding {
+pub(crate) struct Binding {
     /// One entry for each column, in order.
     pub columns: Vec<BoundColumn>,
     /// The column that names the patient.
@@ -37,8 +36,6 @@ pub struct Binding {
     pub quasi_identifiers: Vec<usize>,
     /// The columns that an attacker wants to learn.
     pub sensitive: Vec<usize>,
-    /// The values of one record that a recipient may know; `None` if the plan doesn't say.
-    pub known: Option<Known>,
     /// The part that each column plays. Later stages read these, and no header.
     pub(super) roles: Vec<ColumnRoles>,
     /// The quasi-identifiers as they are before any recoding.
@@ -53,16 +50,14 @@ pub struct Binding {
     pub(super) noisy: Vec<usize>,
     /// The recoded columns whose labels have the type of their values.
     pub(super) typed: Vec<usize>,
-    /// The order of day and month in each column. Empty when an earlier version's run is repeated.
+    /// The order of day and month in each column.
     pub(super) date_orders: Vec<Order>,
     /// For each column, the content that must not be released if the column is watched.
     pub(super) watched: Vec<WatchedContent>,
-    /// The table's part of the schema, if the run has one.
+    /// The table's part of the schema. A dataset that was registered without one has none.
     pub(super) model: Option<TableModel>,
     /// With a model, it checks kept columns in place of `watched`.
     pub(super) screen: Option<CellScreen>,
-    /// The rules of the plan.
-    pub(super) rules: Rules,
     /// The run's patient index, with the kind of the numbers that this table has for its patients.
     index: Option<(Arc<PatientIndex>, Option<Kind>)>,
 }
@@ -84,25 +79,13 @@ pub(super) fn find_subject(findings: &[ColumnFinding]) -> Option<usize> {
 
 impl Binding {
     /// Applies `plan` to columns in which detection found `findings`.
-    pub fn new(
-        plan: &Plan,
-        study: &Study,
-        findings: Vec<ColumnFinding>,
-    ) -> Result<Binding, TableError> {
-        Binding::for_file(plan, study, "", findings)
-    }
-
     pub(super) fn for_file(
         plan: &Plan,
         study: &Study,
         file: &str,
         mut findings: Vec<ColumnFinding>,
     ) -> Result<Binding, TableError> {
-        let model = if plan.infers_schema() {
-            TableModel::find(plan, study, file, &mut findings)?
-        } else {
-            None
-        };
+        let model = TableModel::find(plan, study, file, &mut findings)?;
         for finding in &mut findings {
             if let Some(name) = plan_spelling(plan, &finding.name) {
                 finding.name = name;
@@ -116,7 +99,6 @@ impl Binding {
             (None, None) => find_subject(&findings),
         };
 
-        let rules = Rules::of_plan(plan);
         let mut columns = Vec::with_capacity(findings.len());
         let withheld = study.extract().and_then(|extract| extract.withheld().get(file));
         for (i, finding) in findings.into_iter().enumerate() {
@@ -139,9 +121,10 @@ impl Binding {
                 Some(rule) => {
                     let action = plan.rules[rule].action.as_ref();
                     let Method { name, change, .. } = *action.method();
-                    // The label selects the noise, which must not change with the header.
-                    let place = (rules.follows_dictionary && change == Change::Noised)
-                        .then(|| format!("column {i}"));
+                    // The label selects the noise, which must not change with the header. A study
+                    // that began with headers keeps them, or its two noises could be averaged.
+                    let by_place = change == Change::Noised && !study.precedent().noise_by_header;
+                    let place = by_place.then(|| format!("column {i}"));
                     let label = place.as_ref().unwrap_or(&finding.name);
                     let site = Site { study, kind: finding.kind, label };
                     let at = |trouble| TableError::at_column(i + 1, &finding.name, trouble);
@@ -210,12 +193,6 @@ impl Binding {
             _ => of_kind(&|_, kind| kind.class() == Class::Sensitive),
         };
         let sensitive = sensitive.into_iter().filter(|i| !quasi_identifiers.contains(i)).collect();
-        let has_estimate = !is_reference && !rules.limits_measured_risk;
-        let known =
-            privacy.and_then(|privacy| privacy.knows).filter(|_| has_estimate).map(|knows| {
-                let named = privacy.is_some_and(|privacy| !privacy.quasi_identifiers.is_empty());
-                known(plan, &columns, knows, named.then_some(&quasi_identifiers))
-            });
         let oldest = (0..columns.len())
             .filter(|c| model.as_ref().is_none_or(|model| model.table.columns[*c].unit.is_none()))
             .filter_map(|c| Some((c, oldest(plan, &columns[c], study)?)))
@@ -242,7 +219,6 @@ impl Binding {
             known_columns: quasi_identifiers.clone(),
             quasi_identifiers,
             sensitive,
-            known,
             roles: Vec::new(),
             visit: None,
             lists_visits: false,
@@ -250,7 +226,6 @@ impl Binding {
             noisy,
             typed: Vec::new(),
             date_orders: Vec::new(),
-            rules,
         };
         binding.bind_date_parts(study);
         binding.find_visits();
@@ -259,7 +234,7 @@ impl Binding {
             binding.follow_stated_knowledge();
             binding.leave_states_unrecoded(plan);
         }
-        if is_local && !is_reference && rules.limits_measured_risk {
+        if is_local && !is_reference {
             binding.add_known_columns(Knowledge::assumed_by(plan));
             binding.bind_categories(plan, file);
             binding.keep_first_ages(plan);
@@ -269,7 +244,7 @@ impl Binding {
 
     /// A band must contain the first age, even of a patient who later joins the oldest.
     fn keep_first_ages(&mut self, plan: &Plan) {
-        if self.rules.keeps_values_true && Knowledge::assumed_by(plan) == Knowledge::Demographics {
+        if Knowledge::assumed_by(plan) == Knowledge::Demographics {
             self.oldest.retain(|(at, _)| !self.known_columns.contains(at));
         }
     }
@@ -299,8 +274,7 @@ impl Binding {
         self.visit = main.or_else(|| model?.episode());
         self.lists_visits = match (model, self.visit) {
             (Some(model), Some(at)) => model.table.columns[at].primary || model.is_only_table(),
-            (Some(model), None) => match model.table.row.filter(|_| self.rules.describes_variables)
-            {
+            (Some(model), None) => match model.table.row {
                 Some(RowUnit::Patient) | None => model.is_only_table(),
                 Some(row) => row == RowUnit::Visit,
             },
@@ -366,11 +340,7 @@ impl Binding {
 
     /// Whether the action on a column may drop records.
     pub(super) fn drops_records(&self, plan: &Plan, column: usize) -> bool {
-        let Some(rule) = self.columns[column].rule else { return false };
-        let action = &plan.rules[rule].action;
-        // Earlier rules formed their classes before a list of subject numbers excluded anybody.
-        action.drops_records()
-            && (self.rules.follows_dictionary || !action.method().change.is_token())
+        self.columns[column].rule.is_some_and(|rule| plan.rules[rule].action.drops_records())
     }
 
     /// The patient that a cell of the patients' column stands for. That column may hold visits.
@@ -409,7 +379,6 @@ impl Binding {
             sensitive: self.sensitive.clone(),
             whose: self.patient.map_or(Whose::Unknown, Whose::Column),
             is_release: false,
-            known: self.known.clone(),
             max_classes: MAX_CLASSES,
             utility_stride,
         }
@@ -433,32 +402,6 @@ fn oldest(plan: &Plan, column: &BoundColumn, study: &Study) -> Option<String> {
     let record = noise.record(0, [0; 32]);
     let cell = Cell { value: Secret(OLDEST), subject: None, record: &record, occurrence: 0 };
     (transform.apply(&cell, &mut class) == Ok(Effect::Replaced)).then_some(class)
-}
-
-/// The values of one record that a recipient knows.
-///
-/// If the plan names columns, it is these. Otherwise it is what people remember about a visit: its
-/// day (the first date of the record), the department and the diagnosis. A procedure and the bill
-/// are quasi-identifiers, too, but few people know them.
-fn known(plan: &Plan, columns: &[BoundColumn], knows: Knows, named: Option<&Vec<usize>>) -> Known {
-    let first =
-        |kind: Kind| columns.iter().position(|c| c.finding.kind == Some(kind) && c.released());
-    let remembered = |i: usize| match columns[i].finding.kind {
-        Some(Kind::EventDate) => knows != Knows::Demographics && first(Kind::EventDate) == Some(i),
-        Some(Kind::Amount | Kind::Procedure) | None => false,
-        Some(kind) => knows.of(kind),
-    };
-    let is_known = |i: &usize| named.map_or_else(|| remembered(*i), |named| named.contains(i));
-    let all = || (0..columns.len()).filter(|i| columns[*i].released()).filter(is_known);
-    let change = |i: usize| columns[i].change();
-    let days = |i: usize| {
-        let parameters = columns[i].rule.map(|rule| plan.rules[rule].action.parameters());
-        parameters.and_then(|parameters| parameters["max-days"].as_i64()).unwrap_or(365) as i32
-    };
-    Known {
-        values: all().filter(|i| !change(*i).is_secret()).collect(),
-        shifted: all().filter(|i| change(*i) == Change::Shifted).map(|i| (i, days(i))).collect(),
-    }
 }
 
 /// The column with the number of the visit.

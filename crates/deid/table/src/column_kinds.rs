@@ -2,7 +2,6 @@
 
 use medveil_deid_core::detect::{ColumnFinding, Statistics};
 use medveil_deid_core::error::TableError;
-use medveil_deid_core::rules::Rules;
 use medveil_schema::{Column, Table};
 
 use crate::bind::Binding;
@@ -67,5 +66,5 @@ fn confirmed_table<'a>(terms: &Terms<'a>) -> Option<&'a Table> {
     let table = terms.study.extract()?.schema().table(terms.keys.noise.file())?;
     let is_confirmed = table.confirmed_by.is_some()
         && table.columns.iter().all(|column| column.is_confirmed() || column.remove);
-    (is_confirmed && Rules::of_plan(terms.plan).describes_variables).then_some(table)
+    is_confirmed.then_some(table)
 }

@@ -162,7 +162,7 @@ mod tests {
     use medveil_deid_core::csv::dialect::Hints;
 
     use super::*;
-    use crate::columns_csv;
+    use crate::csv::reader::CsvReader;
 
     #[test]
     fn every_nth_record_is_taken_whatever_the_blocks() {
@@ -179,7 +179,9 @@ mod tests {
                 cancelled: &cancelled,
                 progress: &|_| (),
             };
-            let columns = columns_csv(text.as_bytes(), &|name| name != "c", 1000, &job).unwrap();
+            let rows = (1000, &Filter::default());
+            let (columns, _) =
+                select::<CsvReader<_>>(text.as_bytes(), &|name| name != "c", rows, &job).unwrap();
             let names: Vec<&str> = columns.iter().map(|(name, _)| name.as_str()).collect();
             assert_eq!(names, ["a", "b"]);
             let expected: Vec<String> = (0..50).map(|i| (i * 1000).to_string()).collect();

@@ -54,7 +54,7 @@ struct CopiedStretch {
 impl CopyTest {
     pub(crate) fn new(binding: &Binding) -> CopyTest {
         let mut test = CopyTest::default();
-        let model = binding.model.as_ref().filter(|_| binding.rules.follows_dictionary);
+        let model = binding.model.as_ref();
         let Some((model, screen)) = model.zip(binding.screen.as_ref()) else { return test };
         let columns = model.table.columns.iter().enumerate().filter(|_| !model.table.reference);
         for (at, column) in columns.filter(|(_, column)| column.value_type != ValueType::Public) {

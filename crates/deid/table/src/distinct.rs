@@ -84,7 +84,7 @@ mod tests {
     use medveil_deid_core::csv::dialect::Hints;
 
     use super::*;
-    use crate::distinct_csv;
+    use crate::csv::reader::CsvReader;
 
     fn distinct(text: &str, limit: usize, threads: usize) -> Vec<Distinct> {
         let cancelled = AtomicBool::new(false);
@@ -96,7 +96,8 @@ mod tests {
             cancelled: &cancelled,
             progress: &|_| {},
         };
-        distinct_csv(text.as_bytes(), &|name| name != "skip", limit, &job).unwrap()
+        super::distinct::<CsvReader<_>>(text.as_bytes(), &|name| name != "skip", limit, &job)
+            .unwrap()
     }
 
     #[test]

@@ -27,7 +27,7 @@ use medveil_deid_core::search::{
     Attribute, Comparison, Counter, Effort, Outcome, Problem, ProblemError, Recoding, SearchResult,
     Searched, SearchedColumn, SearchedModel, Sensitive, Solution, Step, neighbours_of, solve,
 };
-use medveil_errors::message;
+use medveil_errors::{Coded, message};
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewColumn, NewValue};
@@ -442,7 +442,7 @@ impl<'a> SurveyedTable<'a> {
         let as_ruled = self.as_ruled();
         let impossible = |error: ProblemError| match error {
             ProblemError::ClassLargerThanTable { .. } => self.nothing(Vec::new(), None),
-            other => SearchResult::Impossible { reason: other.to_string() },
+            other => SearchResult::Impossible { reason: other.to_message().into() },
         };
         let plain = match self.problem(&as_ruled, 0.0).and_then(|problem| self.solve(&problem, job))
         {

@@ -67,22 +67,18 @@ pub(crate) fn layout(
 /// What the source dictionary adds to the [`layout`].
 pub(crate) fn marks(terms: &Terms<'_>, binding: &Binding) -> Vec<ColumnMarks> {
     let marks = |(at, column): (usize, &medveil_schema::Column)| ColumnMarks {
-        is_unconfirmed: binding.rules.follows_dictionary && !column.is_confirmed(),
+        is_unconfirmed: !column.is_confirmed(),
         is_sparse: binding.is_sparse(at),
         is_label_sparse: binding.is_sparse(at) && !terms.plan.recodes_locally(),
         placeholders: medveil_schema::dates::placeholders(column),
         derived_from: derived_from(binding, at, column),
-        is_overruled: binding.rules.describes_variables
-            && column.is_derived()
-            && column.is_overruled(),
+        is_overruled: column.is_derived() && column.is_overruled(),
         is_expendable_score: derived_from(binding, at, column).is_some()
             && !column.is_date()
             && !column.is_overruled()
             && (column.place.is_some() || !column.roles.contains(&SourceRole::Results))
             && is_expendable(terms, column),
-        is_expendable_group: binding.rules.describes_variables
-            && column.groups_patients()
-            && is_expendable(terms, column),
+        is_expendable_group: column.groups_patients() && is_expendable(terms, column),
     };
     binding.model.iter().flat_map(|model| &model.table.columns).enumerate().map(marks).collect()
 }
@@ -174,8 +170,7 @@ impl TableKnowledge<'_> {
     /// Keeps the dates that were left out on purpose from the analyses of the input. Those
     /// of stays and deaths still count, like the only date of an event: follow-up depends on them.
     fn pass_over_unwanted(&self, columns: &mut [Column]) {
-        let model = self.binding.model.as_ref().filter(|_| self.binding.rules.keeps_values_true);
-        let Some(model) = model else { return };
+        let Some(model) = &self.binding.model else { return };
         let needs = self.plan.needs();
         let is_left_out = Vec::from_iter(
             self.binding.columns.iter().zip(&model.table.columns).map(|(bound, column)| {

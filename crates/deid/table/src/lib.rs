@@ -2,17 +2,18 @@
 //!
 //! **Internal:** users reach it through `medveil-deid`.
 //!
-//! [`TableFormat`] is the interface for tables of any format. The functions of this module that
-//! name a format have been public since version 0.1.0.
+//! [`TableFormat`] is the interface for tables of any format.
 //!
-//! [`Binding`] holds the plan's decision for every column. The executors stream records through it
+//! A binding holds the plan's decision for every column. The executors stream records through it
 //! on all cores. They hash input and output, so that a receipt can bind both.
+//!
+//! A run gives each table a model, which is its part of the schema. Only a dataset that was
+//! registered without one has none. Its kinds and patients are detected from its first records.
 //!
 //! | module | subject |
 //! |---|---|
 //! | `format`, `reader` | the interface for callers; the one on which shared jobs are written |
 //! | [`csv`], `parquet` | the formats, a folder each |
-//! | `by_name` | the functions that name a format |
 //! | `outcome`, `names`, `memo` | the result for one table; columns by name; cached findings |
 //! | `block`, `pass`, `release` | encoded columns; the passes that look at them; the last pass |
 //! | `fate`, `bind`, `kernel` | the decision for each column; applies it to each distinct value |
@@ -36,7 +37,6 @@ mod adapters;
 mod assess;
 mod bind;
 mod block;
-mod by_name;
 mod column_kinds;
 mod columns;
 mod contributions;
@@ -79,20 +79,17 @@ mod trial;
 mod variables;
 mod watch;
 
-pub use medveil_deid_core::csv::dialect::{Around, Dialect, Hints};
+pub use medveil_deid_core::csv::dialect::{Dialect, Hints};
 pub use medveil_deid_core::csv::encoding::{Encoding, note_reader, note_text, text_of};
-pub use medveil_deid_core::error::{Place, TableError, Trouble};
+pub use medveil_deid_core::error::{TableError, Trouble};
 pub use medveil_deid_core::file_keys::FileKeys;
-pub use medveil_deid_core::job::{Counts, Job, Side};
-pub use medveil_deid_core::order::{Order, Outgoing, Scratch};
-pub use medveil_deid_core::persons::{PatientColumns, Persons, SubjectColumn};
-pub use medveil_deid_core::workload::{TableWorkload, WorkloadTrial};
+pub use medveil_deid_core::job::{Job, Side};
+pub use medveil_deid_core::order::Order;
+pub use medveil_deid_core::persons::Persons;
 
 pub use crate::assess::Attributes;
-pub use crate::bind::SUBJECT_KINDS;
-pub use crate::bind::{Binding, subject_of};
+pub use crate::bind::{SUBJECT_KINDS, subject_of};
 pub use crate::block::StoredTable;
-pub use crate::by_name::*;
 pub use crate::columns::{Filter, Test};
 pub use crate::csv::cached::CachedCsv;
 pub use crate::csv::format::Csv;
@@ -105,9 +102,9 @@ pub use crate::gather::WantedFacts;
 pub use crate::generalise::Generalisation;
 pub use crate::linkage::{Tie, fingerprint_in};
 pub use crate::local::{
-    Band, Conflict, Labelling, Recoder, Tightening, Timelines, TraitOutcome, Waiting, WayOut,
+    Band, Conflict, LabelCheck, Labelling, LocalRecoding, Observations, Recoder, Tightening,
+    Timelines, TraitOutcome, Waiting, WayOut, may_omit_rows,
 };
-pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
 pub use crate::modelled::patient_pseudonyms;
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::chunks::Chunks as ParquetChunks;
@@ -130,10 +127,4 @@ pub use crate::sample::ColumnSamples;
 pub use crate::shared_facts::{SharedFacts, TableContext, Terms};
 pub use crate::summary::{Grain, TableSummary};
 pub use crate::survey::{Column, Sought, Survey};
-pub use crate::watch::Hidden;
-pub use crate::watch::is_watched;
-
-// The names that these types had in earlier versions.
-pub use crate::{
-    SharedFacts as Alike, TableContext as Beside, TableSummary as Look, WantedFacts as Wanted,
-};
+pub use crate::watch::{Hidden, is_watched};

@@ -74,10 +74,8 @@ impl Tie {
                 let site = Site { study, kind: subject.kind, label: &subject.column };
                 let mut transforms = vec![action.prepare(&site).ok()?];
                 transforms.extend(action.former(&site));
-                if plan.infers_schema() {
-                    let fallback = action.prepare(&site).ok()?;
-                    transforms.push(Box::new(IntegerPseudonyms::new(study, "", fallback)));
-                }
+                let fallback = action.prepare(&site).ok()?;
+                transforms.push(Box::new(IntegerPseudonyms::new(study, "", fallback)));
                 Some(Tie { subject, transforms, recipe })
             }
             _ => None,

@@ -12,7 +12,7 @@ pub(super) fn find(names: &[String], name: &str) -> Result<usize, TableError> {
     exact.or_else(|| names.iter().position(|column| cell::same_header(column, name))).ok_or_else(
         || {
             let help = did_you_mean(name, names.iter().map(String::as_str));
-            let help = Message::verbatim("").with_help(help).into();
+            let help = Message::verbatim("").with_help(help);
             TableError::new(Trouble::NoColumn { name: name.to_owned(), help })
         },
     )

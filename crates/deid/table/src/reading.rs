@@ -1,5 +1,5 @@
-//! How each column writes its dates and numbers. The source dictionary says so from rules 6 on.
-//! Without one, the first records decide.
+//! How each column writes its dates and numbers. The source dictionary says so. Without
+//! one, the first records decide.
 //!
 //! This includes the order of day and month, the decimal mark, and identifiers that a spreadsheet
 //! has rounded.
@@ -11,9 +11,7 @@ use medveil_deid_core::code::calendar::{Order, Orders};
 use medveil_deid_core::code::resident_id::ResidentId;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_deid_core::rules::Rules;
 use medveil_identifiers::number::Mark;
-use medveil_schema::Column;
 use medveil_schema::variables::Notation;
 
 use crate::adapters::{DateAction, IdentifierAction, NumberAction, RoundedKey, is_exponent};
@@ -61,24 +59,17 @@ impl TableSpelling {
     /// The notation of the binding's dictionary, if it has one. Only the check for rounded
     /// identifiers then remains of the first records.
     pub(super) fn following(&self, binding: &Binding, delimiter: u8) -> TableSpelling {
-        let entries = binding.model.as_ref().map_or(&[][..], |model| &model.table.columns);
-        let is_stated = |entry: &Column| {
-            binding.rules.describes_variables || entry.notation.is_some() || entry.place.is_some()
-        };
-        if !entries.iter().any(is_stated) {
-            return self.clone();
-        }
-        let columns = entries.iter().enumerate().map(|(at, entry)| {
-            let detected = self.columns.get(at).copied().unwrap_or(ColumnReading::UNKNOWN);
-            let unknown = ColumnReading { rounded: detected.rounded, ..ColumnReading::UNKNOWN };
+        let Some(model) = &binding.model else { return self.clone() };
+        let columns = model.table.columns.iter().enumerate().map(|(at, entry)| {
+            let rounded = self.columns.get(at).is_some_and(|detected| detected.rounded);
+            let unknown = ColumnReading { rounded, ..ColumnReading::UNKNOWN };
             match entry.notation {
                 Some(Notation::Order(order)) => ColumnReading {
                     orders: Orders::declared(order).unwrap_or(Orders::ALL),
                     ..unknown
                 },
                 Some(Notation::Decimal(mark)) => ColumnReading { mark, ..unknown },
-                _ if binding.rules.describes_variables => unknown,
-                _ => detected,
+                _ => unknown,
             }
         });
         TableSpelling::settled(columns.collect(), delimiter, self.declared)
@@ -154,10 +145,8 @@ impl TableSpelling {
         let orders_of = |reading: &ColumnReading| {
             usual.filter(|usual| !usual.and(reading.orders).is_none()).unwrap_or(reading.orders)
         };
-        if Rules::of_run(terms.plan, study).tables.generalises_dates_in_column_order {
-            let orders = self.columns.iter().map(|it| orders_of(it).only().unwrap_or_default());
-            binding.date_orders = orders.collect();
-        }
+        let orders = self.columns.iter().map(|column| orders_of(column).only().unwrap_or_default());
+        binding.date_orders = orders.collect();
         for (i, column) in binding.columns.iter_mut().enumerate() {
             let Some(reading) = self.columns.get(i) else { break };
             let kind = column.finding.kind;

@@ -17,7 +17,7 @@ use serde::Serialize;
 
 use crate::block::TextRows;
 use crate::names::find;
-use crate::survey::{Sought, Survey, is_nobody};
+use crate::survey::{Survey, is_nobody};
 
 /// The role of each column in a table.
 #[derive(Clone, Debug, Default)]
@@ -80,18 +80,6 @@ pub(super) struct RoleIndices {
 }
 
 impl Roles {
-    /// Calls `survey` with the columns to look for, when every role is known.
-    pub(super) fn sought<T>(&self, survey: impl FnOnce(&Sought<'_>) -> T) -> T {
-        let known =
-            |(name, hierarchy): &(String, Arc<Hierarchy>)| (name.clone(), Some(hierarchy.clone()));
-        survey(&Sought {
-            quasi_identifiers: &self.quasi_identifiers.iter().map(known).collect::<Vec<_>>(),
-            sensitive: &self.sensitive,
-            subject: self.subject.as_deref(),
-            watched: &|_| false,
-        })
-    }
-
     /// The roles in a table of the population, which has one record for each person.
     pub(super) fn of_population(&self) -> Roles {
         Roles { quasi_identifiers: self.quasi_identifiers.clone(), ..Roles::default() }

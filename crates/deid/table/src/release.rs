@@ -101,7 +101,7 @@ impl<'a> BlockExecutor<'a> {
         spec: Spec,
         order: Option<Order>,
     ) -> (Self, Assessor) {
-        let assessor = Assessor::new(spec.clone()).under(binding.rules);
+        let assessor = Assessor::new(spec.clone());
         let follow = ties.and_then(|ties| PatientFollower::new(binding, ties));
         let followed = assessor.followed();
         let linking = RiskFeed::new(terms, binding, chosen);

@@ -52,21 +52,13 @@ pub struct TableSummary {
 }
 
 impl TableSummary {
-    /// Only rules 5 and earlier judge a table by its first records, `rows`.
+    /// The table's first records, `rows`, matter only if it has no model.
     pub(super) fn new(binding: &Binding, rows: &impl TextRows) -> TableSummary {
-        let once = |column: usize| {
-            let mut seen = HashSet::new();
-            rows.column(column)
-                .map(id_in_column(binding, column))
-                .all(|id| id == NO_ID || seen.insert(id))
-        };
         let (patient, visit) = (binding.patient, visit(binding));
-        let grain = match (visit, patient) {
-            _ if binding.rules.describes_variables => {
-                Grain::from_row(binding.model.as_ref().and_then(|model| model.table.row))
-            }
-            (Some(visit), _) if once(visit) => Grain::Visit,
-            (None, Some(patient)) if once(patient) => Grain::Person,
+        let grain = match (&binding.model, visit, patient) {
+            (Some(model), ..) => Grain::from_row(model.table.row),
+            (None, Some(visit), _) if is_unique(binding, rows, visit) => Grain::Visit,
+            (None, None, Some(patient)) if is_unique(binding, rows, patient) => Grain::Person,
             _ => Grain::Part,
         };
         let names = |wanted: &dyn Fn(usize) -> bool| -> Vec<String> {
@@ -82,6 +74,13 @@ impl TableSummary {
             kept: names(&|column| is_kept(binding, column)),
         }
     }
+}
+
+/// Whether no two of the `rows` have the same identifier in a column.
+fn is_unique(binding: &Binding, rows: &impl TextRows, column: usize) -> bool {
+    let mut seen = HashSet::new();
+    let mut ids = rows.column(column).map(id_in_column(binding, column));
+    ids.all(|id| id == NO_ID || seen.insert(id))
 }
 
 /// Whether an action changes the numbers of a column, and they are no identifiers.

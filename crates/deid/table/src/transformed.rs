@@ -127,17 +127,8 @@ impl TransformedBlock {
 
     /// Whether a cell has a mark for a missing value, such as `NA`, and leaves empty. Nothing is
     /// lost by that.
-    pub(super) fn is_null_mark(
-        &self,
-        binding: &Binding,
-        rows: &ColumnBlock,
-        row: usize,
-        column: usize,
-    ) -> bool {
-        binding.rules.tables.recognises_notation
-            && self.columns[column]
-                .as_ref()
-                .is_some_and(|new| matches!(new.get(row), NewValue::Removed))
+    pub(super) fn is_null_mark(&self, rows: &ColumnBlock, row: usize, column: usize) -> bool {
+        self.columns[column].as_ref().is_some_and(|new| matches!(new.get(row), NewValue::Removed))
             && is_missing(rows.text(row, column))
     }
 
@@ -148,7 +139,7 @@ impl TransformedBlock {
             if self.counts[at].removed > 0 && column.change() != Change::Removed {
                 let missing = rows.columns[at].map(is_missing);
                 let marks = (0..rows.rows())
-                    .filter(|row| missing[*row] && self.is_null_mark(binding, rows, *row, at));
+                    .filter(|row| missing[*row] && self.is_null_mark(rows, *row, at));
                 let marks = self.counts[at].removed.min(marks.count() as u64);
                 self.counts[at].removed -= marks;
                 self.counts[at].empty += marks;

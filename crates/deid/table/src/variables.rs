@@ -17,10 +17,9 @@ use medveil_schema::variables::{AgeReading, Notation, Place, Shape};
 use medveil_schema::{Cells, Column, KnownAs, Table};
 
 use crate::bind::Binding;
-use crate::block::{BlockOrigin, ColumnBlock, NewColumn, NewValue, TextRows};
+use crate::block::{ColumnBlock, NewColumn, NewValue};
 use crate::fate::{BoundColumn, Fate};
 use crate::modelled::TableModel;
-use crate::summary::TableSummary;
 use crate::transformed::TransformedBlock;
 
 /// How the variables of one table lie in its file.
@@ -107,20 +106,9 @@ impl Binding {
         })
     }
 
-    /// Describes a table by its first records, which have `width` columns.
-    pub(crate) fn summary(&self, rows: &impl TextRows, width: usize) -> TableSummary {
-        let source = self
-            .variables()
-            .map(|_| ColumnBlock::encode(rows, width, BlockOrigin::default(), Vec::new()));
-        match source.and_then(|source| self.read_variables(&source)) {
-            Some(variables) => TableSummary::new(self, &variables),
-            None => TableSummary::new(self, rows),
-        }
-    }
-
     /// For each row of `source`, the entries that it loses together with a withheld item.
     pub(crate) fn hidden_entries(&self, source: &ColumnBlock) -> Vec<Vec<usize>> {
-        let variables = self.variables().filter(|_| self.rules.keeps_values_true);
+        let variables = self.variables();
         variables.map(|(variables, _)| variables.shape.hidden_entries(source)).unwrap_or_default()
     }
 

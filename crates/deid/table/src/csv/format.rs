@@ -60,7 +60,7 @@ impl<T: CsvInput> TableFormat for T {
         wanted: &dyn Fn(&str) -> bool,
         job: &Job<'_>,
     ) -> Result<Vec<ColumnFinding>, TableError> {
-        look::kinds_in(self.input(input)?, wanted, job)
+        look::kinds(self.input(input)?, wanted, job)
     }
 
     fn release_hints(&self, input: File, job: &Job<'_>) -> Result<Hints, TableError> {
@@ -83,7 +83,7 @@ impl<T: CsvInput> TableFormat for T {
         roles: &Roles,
         job: &Job<'_>,
     ) -> Result<Counted, TableError> {
-        recode::count_surveyed(survey, population.map(Content::new).transpose()?, roles, job)
+        recode::count(survey, population.map(Content::new).transpose()?, roles, job)
     }
 
     fn recode(
@@ -94,7 +94,7 @@ impl<T: CsvInput> TableFormat for T {
         recoding: &Recoding,
         job: &Job<'_>,
     ) -> Result<Recoded, TableError> {
-        recode::recode_in(self.input(input)?, output, roles, recoding, job)
+        recode::recode(self.input(input)?, output, roles, recoding, job)
     }
 
     fn look(
@@ -113,7 +113,7 @@ impl<T: CsvInput> TableFormat for T {
         folder: Option<&Path>,
         job: &Job<'_>,
     ) -> Result<Option<Generalisation>, TableError> {
-        run::search_in(self.input(input)?, terms, folder, job)
+        run::search(self.input(input)?, terms, folder, job)
     }
 
     fn deidentify(
@@ -125,7 +125,7 @@ impl<T: CsvInput> TableFormat for T {
         protection: Protection<'_>,
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError> {
-        run::deidentify_in(self.input(input)?, Some(size), output, terms, protection, job)
+        run::deidentify(self.input(input)?, size, output, terms, protection, job)
     }
 
     fn hash(
@@ -141,7 +141,7 @@ impl<T: CsvInput> TableFormat for T {
             Written::Release(described) => Dialect::from_description(described),
         };
         let input = Content::new(input)?;
-        dialect.map(|dialect| look::hash_under(leaves, input, dialect, suite, job)).transpose()
+        dialect.map(|dialect| look::hash(leaves, input, dialect, suite, job)).transpose()
     }
 
     fn patients(

@@ -2,15 +2,13 @@
 
 use medveil_deid_core::csv::write::neutralised;
 use medveil_deid_core::extract::Notice;
-use medveil_deid_core::rules::Rules;
 
 use crate::bind::Binding;
 use crate::block::ColumnBlock;
 use crate::shared_facts::Terms;
 use crate::transformed::TransformedBlock;
 
-/// Reports the formulas of a block. A plan that infers a schema also puts an apostrophe before
-/// each.
+/// Reports the formulas of a block, and puts an apostrophe before each.
 pub(super) fn check(
     terms: &Terms<'_>,
     binding: &Binding,
@@ -34,17 +32,14 @@ pub(super) fn check(
             Notice::Formula,
             rows.origin.first + *row as u64,
         );
-        if Rules::of_plan(terms.plan).tables.escapes_formulas {
-            let cells: Vec<_> = formulas.iter().map(|(row, text)| (*row, Some(&**text))).collect();
-            done.amend(at, &cells);
-        }
+        let cells: Vec<_> = formulas.iter().map(|(row, text)| (*row, Some(&**text))).collect();
+        done.amend(at, &cells);
     }
 }
 
 /// The safe spelling of a column name, if it needs one.
 pub(super) fn header(terms: &Terms<'_>, name: &str) -> Option<String> {
-    let extract =
-        terms.study.extract().filter(|_| Rules::of_plan(terms.plan).tables.escapes_formulas)?;
+    let extract = terms.study.extract()?;
     neutralised(name).filter(|_| !extract.is_workbook(terms.beside.file))
 }
 

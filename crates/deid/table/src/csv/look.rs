@@ -10,7 +10,7 @@ use medveil_deid_core::detect::{ColumnFinding, Readings, TableScanner};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Class;
-use medveil_deid_core::merkle::{Builder, Hash};
+use medveil_deid_core::merkle::Builder;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, pipeline};
 
@@ -25,7 +25,7 @@ use crate::memo::memoised;
 const DETECTION_RECORDS: usize = 4096;
 
 /// Scans one CSV file. Returns the description of its dialect and the findings for its columns.
-pub fn scan(
+pub(super) fn scan(
     input: impl Read + Send,
     options: detect::Options,
     job: &Job<'_>,
@@ -75,36 +75,12 @@ pub fn scan(
     Ok((opened.describe(), findings))
 }
 
-/// The Merkle root of a CSV file over header and records. `leaf_of` makes the leaf of a record: as
-/// in a release, or as in the input of a run.
-pub fn hash(
-    input: impl Read + Send,
-    dialect: Dialect,
-    suite: Suite,
-    leaf_of: &(dyn Fn(&[u8]) -> Hash + Sync),
-    job: &Job<'_>,
-) -> Result<Side, TableError> {
-    let leaves =
-        |block: &Block<'_>| (0..block.records()).map(|r| leaf_of(block.record(r))).collect();
-    hash_blocks(input, dialect, suite, &leaves, job)
-}
-
 /// The Merkle root of a CSV file over header and records, with leaves under `key`.
-pub(super) fn hash_under(
+pub(super) fn hash(
     key: &Prf,
-    input: impl Read + Send,
-    dialect: Dialect,
-    suite: Suite,
-    job: &Job<'_>,
-) -> Result<Side, TableError> {
-    hash_blocks(input, dialect, suite, &|block| leaves_of(block, key), job)
-}
-
-fn hash_blocks(
     mut input: impl Read + Send,
     dialect: Dialect,
     suite: Suite,
-    leaves_of: &(dyn Fn(&Block<'_>) -> Vec<Hash> + Sync),
     job: &Job<'_>,
 ) -> Result<Side, TableError> {
     let mut tree = Builder::new(suite);
@@ -114,10 +90,10 @@ fn hash_blocks(
         let mut bytes = dialect.mark_len() as u64;
         if let Some(header) = &opened.header {
             let raw = RawBlock::of_record(header);
-            tree.extend(&leaves_of(&Block::parse(&raw, &dialect, None)?));
+            tree.extend(&leaves_of(&Block::parse(&raw, &dialect, None)?, key));
             bytes += header.len() as u64;
         }
-        return grow(|| opened.next_block(job), dialect, (tree, bytes), leaves_of, job);
+        return grow(|| opened.next_block(job), dialect, (tree, bytes), key, job);
     }
     let mut head = vec![0; dialect.mark_len()];
     input.read_exact(&mut head)?;
@@ -126,7 +102,7 @@ fn hash_blocks(
         job.check()?;
         blocks.next_block()
     };
-    grow(next, dialect, (tree, head.len() as u64), leaves_of, job)
+    grow(next, dialect, (tree, head.len() as u64), key, job)
 }
 
 /// Adds the leaves of all blocks to a tree, and sums their bytes.
@@ -134,7 +110,7 @@ fn grow(
     next: impl FnMut() -> Result<Option<RawBlock>, TableError> + Send,
     dialect: Dialect,
     (mut tree, mut bytes): (Builder, u64),
-    leaves_of: &(dyn Fn(&Block<'_>) -> Vec<Hash> + Sync),
+    key: &Prf,
     job: &Job<'_>,
 ) -> Result<Side, TableError> {
     pipeline::run(
@@ -142,7 +118,7 @@ fn grow(
         next,
         |raw| {
             let block = Block::parse(&raw, &dialect, None)?;
-            let leaves = leaves_of(&block);
+            let leaves = leaves_of(&block, key);
             let size: usize = (0..block.records()).map(|r| block.record(r).len()).sum();
             Ok((leaves, size as u64))
         },
@@ -173,16 +149,7 @@ fn scan_block(block: &Block<'_>, scanner: &mut TableScanner) {
 ///
 /// # Errors
 /// The first fault in the beginning of the table, with its place.
-pub fn kinds(
-    input: impl Read,
-    wanted: &dyn Fn(&str) -> bool,
-    job: &Job<'_>,
-) -> Result<Vec<ColumnFinding>, TableError> {
-    kinds_in(input, wanted, job)
-}
-
-/// Like [`kinds`], also for a cached file.
-pub(super) fn kinds_in(
+pub(super) fn kinds(
     input: impl CsvContent,
     wanted: &dyn Fn(&str) -> bool,
     job: &Job<'_>,

@@ -68,24 +68,8 @@ pub(super) fn survey(
     Ok((survey.finish(), watch.finish()))
 }
 
-/// Counts the distinct tuples of a CSV file, and of its `population` if there is one. The
-/// population is a table with the same quasi-identifiers, of which the file is a part.
-///
-/// # Errors
-/// The first fault in source order, with its place. A value that its hierarchy does not have is a
-/// fault, too.
-pub fn count<R: Read + Send>(
-    input: R,
-    population: Option<R>,
-    roles: &Roles,
-    job: &Job<'_>,
-) -> Result<Counted, TableError> {
-    let (surveyed, _) = roles.sought(|sought| survey(input, sought, job))?;
-    count_surveyed(&surveyed, population, roles, job)
-}
-
 /// Turns a survey into the tuples of `roles`, and counts the population.
-pub(super) fn count_surveyed(
+pub(super) fn count(
     survey: &Survey,
     population: Option<impl Read + Send>,
     roles: &Roles,
@@ -135,18 +119,7 @@ fn each_block<R: Read + Send>(
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
 /// must throw it away.
-pub fn recode(
-    input: impl Read + Send,
-    output: &mut dyn Write,
-    roles: &Roles,
-    recoding: &Recoding,
-    job: &Job<'_>,
-) -> Result<Recoded, TableError> {
-    recode_in(input, output, roles, recoding, job)
-}
-
-/// Like [`recode`], also for a cached file.
-pub(super) fn recode_in(
+pub(super) fn recode(
     input: impl CsvContent<Bytes: Send>,
     output: &mut dyn Write,
     roles: &Roles,

@@ -47,10 +47,7 @@ impl<'a> RecordWriter<'a> {
             match (&done.columns[c], pieces.last_mut()) {
                 (None, Some(RecordPiece::Kept(_, last))) if *last + 1 == c => *last = c,
                 (None, _) => pieces.push(RecordPiece::Kept(c, c)),
-                (Some(new), _)
-                    if binding.columns[c].level > 0 && binding.rules.hides_implied_values
-                        || binding.is_rewritten(c) =>
-                {
+                (Some(new), _) if binding.columns[c].level > 0 || binding.is_rewritten(c) => {
                     let old = columns.columns.get(c).filter(|old| {
                         let mut texts = old.values().into_iter().chain([new.text()]);
                         !alone && texts.all(|text| is_verbatim(text, dialect))

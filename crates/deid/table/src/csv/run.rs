@@ -8,13 +8,11 @@ use medveil_deid_core::csv::blocks::RawBlock;
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::csv::write::write_field;
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::merkle;
 use medveil_deid_core::merkle::{Hash, leaf};
 use medveil_deid_core::order::{Order, Outgoing};
-use medveil_deid_core::plan::Plan;
-use medveil_deid_core::study::{Prf, Study};
+use medveil_deid_core::study::Prf;
 
 use super::cached::CsvContent;
 use super::formulas;
@@ -27,7 +25,7 @@ use crate::generalise::Generalisation;
 use crate::outcome::{Protection, TableOutcome};
 use crate::pass::BoundTable;
 use crate::release::{BlockExecutor, BlockFigures, UTILITY_ROWS};
-use crate::shared_facts::{TableContext, Terms};
+use crate::shared_facts::Terms;
 use crate::summary::TableSummary;
 use crate::survey::survey_release;
 use crate::{column_kinds, generalise, local};
@@ -38,22 +36,7 @@ use crate::{column_kinds, generalise, local};
 ///
 /// # Errors
 /// The first fault in source order, with its place; a hierarchy that does not fit.
-pub fn search(
-    input: impl Read + Send,
-    plan: &Plan,
-    study: &Study,
-    keys: &FileKeys,
-    folder: Option<&Path>,
-    job: &Job<'_>,
-) -> Result<Option<Generalisation>, TableError> {
-    search_in(input, &Terms { plan, study, keys, beside: TableContext::default() }, folder, job)
-}
-
-/// Like [`search`], for a table of a run that knows facts from the other tables.
-///
-/// # Errors
-/// Those of [`search`].
-pub(super) fn search_in(
+pub(super) fn search(
     input: impl CsvContent<Bytes: Send>,
     terms: &Terms<'_>,
     folder: Option<&Path>,
@@ -91,39 +74,17 @@ pub(super) fn look(
     let binding = bind(&mut opened, terms)?;
     let Some(raw) = &opened.first else { return Ok(TableSummary::default()) };
     let block = Block::parse(raw, &opened.dialect, Some(opened.names.len()))?;
-    Ok(binding.summary(&block, opened.names.len()))
+    Ok(TableSummary::new(&binding, &block))
 }
 
-/// De-identifies one CSV file, and generalises it by the result of its [search]. A release that
-/// changes the order of its records is held in memory.
-/// [`TableFormat::deidentify`](crate::TableFormat::deidentify) bounds that memory.
+/// De-identifies one CSV file of `size` bytes, and generalises it by the result of its [search].
 ///
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
 /// must throw it away.
-#[expect(clippy::too_many_arguments, reason = "the arguments are unrelated")]
-pub fn deidentify(
-    input: impl Read + Send,
-    size: Option<u64>,
-    output: &mut dyn Write,
-    plan: &Plan,
-    study: &Study,
-    keys: &FileKeys,
-    protection: Protection<'_>,
-    job: &Job<'_>,
-) -> Result<TableOutcome, TableError> {
-    let terms = Terms { plan, study, keys, beside: TableContext::default() };
-    deidentify_in(input, size, output, &terms, protection, job)
-}
-
-/// Like [`deidentify`], for a table of a run. It knows facts from the other tables, and has
-/// temporary files for data that does not fit into memory.
-///
-/// # Errors
-/// Those of [`deidentify`].
-pub(super) fn deidentify_in(
+pub(super) fn deidentify(
     input: impl CsvContent<Bytes: Send>,
-    size: Option<u64>,
+    size: u64,
     output: &mut dyn Write,
     terms: &Terms<'_>,
     protection: Protection<'_>,
@@ -139,11 +100,11 @@ pub(super) fn deidentify_in(
         generalisation.chosen.mark(&mut binding);
     }
     let spec = binding.spec(utility_stride(&opened, size));
-    let order = plan.shuffles().then(|| Order::new(&keys.noise, size.unwrap_or(0)));
+    let order = plan.shuffles().then(|| Order::new(&keys.noise, size));
     let mut outgoing = Outgoing::new(output, study.suite());
     if order.is_some() {
         // The output is about as long as the input.
-        outgoing = outgoing.shuffled(size.unwrap_or(u64::MAX >> 1), job.memory, beside.scratch);
+        outgoing = outgoing.shuffled(size, job.memory, beside.scratch);
     }
     outgoing.head(&b"\xef\xbb\xbf"[..dialect.mark_len()], None).map_err(write_error)?;
     if let Some(header) = &opened.header {
@@ -174,14 +135,10 @@ pub(super) fn deidentify_in(
 }
 
 /// The stride of the rows that feed the utility figures: 1 for small tables.
-fn utility_stride<R: Read>(opened: &OpenCsv<R>, size: Option<u64>) -> u64 {
+fn utility_stride<R: Read>(opened: &OpenCsv<R>, size: u64) -> u64 {
     let Some(first) = &opened.first else { return 1 };
     let records = memchr::memchr_iter(b'\n', &first.bytes).count().max(1) as u64;
-    match size {
-        Some(size) => (size / (first.bytes.len() as u64 / records).max(1) / UTILITY_ROWS).max(1),
-        // A stream of unknown length. One row in 16 is enough for any long one.
-        None => 16,
-    }
+    (size / (first.bytes.len() as u64 / records).max(1) / UTILITY_ROWS).max(1)
 }
 
 fn new_header<R: Read>(

@@ -39,7 +39,7 @@ pub(super) struct Attribute {
     /// The sorted positions of its columns in the study's register, if its labels are frozen.
     pub(super) positions: Vec<u32>,
     pub(super) need: Option<Need>,
-    /// `None` for categories, and before rules 6.
+    /// `None` for categories.
     pub(super) banding: Option<Banding>,
     /// Whether it has patients' ages as ranges, of which only some may be merged.
     pub(super) has_age_ranges: bool,
@@ -98,8 +98,8 @@ pub(super) fn weigh(
         for (t, c) in &attribute.columns {
             let related = tables[*t].columns.iter().enumerate();
             for (_, column) in related.filter(|(at, _)| at == c || leaders[*t][*at] == Some(*c)) {
-                let is_kind =
-                    settings.follows_dictionary && Kind::from_name(&column.name).is_some();
+                // The name of a kind means that kind alone, and no column with such a header.
+                let is_kind = Kind::from_name(&column.name).is_some();
                 let name = if is_kind { "" } else { &column.name };
                 let weight = settings.privacy.stated_weight(name, column.kind());
                 attribute.weight = attribute.weight.max(weight);
@@ -274,7 +274,7 @@ impl AttributeInput<'_> {
             stated_weight: weight,
             need: None,
             banding: None,
-            has_age_ranges: settings.keeps_values_true && of_patient && has_ranges,
+            has_age_ranges: of_patient && has_ranges,
         })
     }
 

@@ -1,7 +1,6 @@
 //! Keeps the birth date of a class from falling after a member's visit or death.
 //!
-//! Under rules 3 and earlier, only tables with births or deaths set a limit.
-//! Only shifted dates count, so the limit reveals no true date of an event.
+//! Only released dates count, so the limit reveals nothing more about an event.
 
 use std::collections::BTreeMap;
 
@@ -112,9 +111,9 @@ fn is_vital(table: &Observations) -> bool {
         || table.headers.iter().any(|header| header.is_date && header.is_death)
 }
 
-/// The latest label, as a position on `scale`, for a birth at `node` and an event on `day`. With
-/// `allows_shift`, that can be up to a year before the birth.
-pub(super) fn latest(scale: &ValueScale, node: u32, day: i32, allows_shift: bool) -> Option<f64> {
+/// The latest label, as a position on `scale`, for a birth at `node` and an event on `day`. A
+/// shift can move that up to a year before the birth.
+pub(super) fn latest(scale: &ValueScale, node: u32, day: i32) -> Option<f64> {
     let birth = scale.domain.number(node)?;
     let (limit, year) = match scale.form {
         LabelForm::Number(_) => (Date::from_day_number(day)?.year(), 1.0),
@@ -123,6 +122,6 @@ pub(super) fn latest(scale: &ValueScale, node: u32, day: i32, allows_shift: bool
     };
     let is_upper_bound = scale.text(node).starts_with('<');
     // An event long before the birth is a placeholder or an error.
-    let earliest = if allows_shift { birth - year } else { birth };
+    let earliest = birth - year;
     Some(f64::from(limit)).filter(|limit| *limit >= earliest || is_upper_bound)
 }

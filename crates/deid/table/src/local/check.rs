@@ -8,7 +8,6 @@ use medveil_deid_core::hierarchy::{HierarchySpec, is_ancestor};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::recoded::Category;
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
-use medveil_deid_core::rules::Rules;
 use medveil_schema::{ColumnRoles, Role as SourceRole, Table};
 
 use super::bands::minorities;
@@ -89,7 +88,6 @@ impl<'a> LabelCheck<'a> {
         let is_listed = |at: usize| recoded.iter().any(|name| same_header(name, columns[at].0));
         let assumed = Knowledge::assumed_by(plan);
         let knows_stay = assumed == Knowledge::OneVisit;
-        let is_measured = Rules::of_plan(plan).limits_measured_risk;
         let entry = |at: usize| model?.position(columns[at].0);
         let stated = model.map(|table| ColumnRoles::for_table(table, true)).unwrap_or_default();
         let roles = |at: usize| match entry(at) {
@@ -130,9 +128,7 @@ impl<'a> LabelCheck<'a> {
                 _ if is_listed(at) && is_attribute(privacy, columns, at, change(at)) => {
                     Some(CheckedRole::Attribute)
                 }
-                _ if is_listed(at) && is_measured && is_also_known(at) => {
-                    Some(CheckedRole::Attribute)
-                }
+                _ if is_listed(at) && is_also_known(at) => Some(CheckedRole::Attribute),
                 Some(_) if ends.contains(&at) => Some(CheckedRole::Discharge),
                 Some(_) if roles[at].has(SourceRole::StayLength) => Some(CheckedRole::Length),
                 _ if in_visit == Some(ObservedColumn::Quantity) => Some(CheckedRole::Attribute),
@@ -166,9 +162,8 @@ impl<'a> LabelCheck<'a> {
                     .find_map(|(column, spec)| same_header(column, name).then_some(spec)),
                 oldest: action(at).and_then(|action| action.top()).map(|top| format!("{top}+")),
                 is_required: typed.is_some_and(|column| column.required),
-                may_be_left_out: is_measured && is_listed(at),
-                may_move: is_measured
-                    && knows_stay
+                may_be_left_out: is_listed(at),
+                may_move: knows_stay
                     && is_listed(at)
                     && (ends.contains(&at) || others.contains(&at))
                     && stay.is_none_or(|(_, end)| end != at),

@@ -98,10 +98,8 @@ impl<'a> RecodedColumn<'a> {
             LabelForm::Band if is_first => "first-age-range",
             LabelForm::Band => "range",
             LabelForm::Category(hierarchy) => hierarchy,
-            _ if is_first && attribute.banding.is_some() => "first-age-band",
-            _ if attribute.banding.is_some() => "band",
-            _ if is_first => "first-age-mean",
-            _ => "mean",
+            LabelForm::Number(_) | LabelForm::Date(_) if is_first => "first-age-band",
+            LabelForm::Number(_) | LabelForm::Date(_) => "band",
         }
     }
 

@@ -26,9 +26,6 @@ use super::omissions::{self, VisitRecord};
 use super::solve::{RecodedAttribute, RecodingProblem, RecodingSolution};
 use super::timeline::RecodedStay;
 
-/// The reason in a receipt for dates that are left out.
-pub(super) const DATES_REMOVED: &str = "dates-removed";
-
 struct TableLabeller<'a> {
     problem: &'a RecodingProblem<'a>,
     requirement: &'a Requirement,
@@ -50,8 +47,6 @@ struct Draft<'a> {
 pub(super) struct LabelledTable {
     pub(super) labels: TableLabels,
     pub(super) figures: Searched,
-    /// The factor by which classes should grow to hide the table's dates.
-    pub(super) growth: f64,
     pub(super) stays: Vec<RecodedStay>,
 }
 
@@ -69,7 +64,7 @@ impl LabelledTable {
             without_attribute: Vec::new(),
             comparison: Comparison::default(),
         };
-        LabelledTable { labels: TableLabels::default(), figures, growth: 1.0, stays: Vec::new() }
+        LabelledTable { labels: TableLabels::default(), figures, stays: Vec::new() }
     }
 
     /// Empties a column. `reason` stands for its hierarchy in the receipt.
@@ -182,7 +177,6 @@ fn finish(draft: Draft<'_>, solution: &RecodingSolution) -> LabelledTable {
     let same_person = |a: &u32, b: &u32| persons[*a as usize] == persons[*b as usize];
     let sizes: Vec<usize> =
         classes.iter().map(|class| class.chunk_by(same_person).count().max(least)).collect();
-    let growth = table.growth(&classes);
     for (column, leader) in observed.columns.iter().zip(&problem.leaders[at]) {
         let leader = leader.map(|leader| observed.columns[leader].at);
         if let Some(leader) = columns.iter().find(|other| Some(other.observed.at) == leader) {
@@ -234,13 +228,7 @@ fn finish(draft: Draft<'_>, solution: &RecodingSolution) -> LabelledTable {
         stored: None,
         columns: columns.into_iter().filter_map(RecodedColumn::into_labels).collect(),
     };
-    let mut finished =
-        LabelledTable { labels, figures: searched, growth: growth.unwrap_or(1.0), stays };
-    let dates = observed.headers.iter().enumerate().filter(|(_, header)| header.is_date);
-    for (at, header) in dates.filter(|_| growth.is_none()) {
-        finished.leave_out(at, &header.name, DATES_REMOVED);
-    }
-    finished
+    LabelledTable { labels, figures: searched, stays }
 }
 
 /// What classes of these sizes achieve under each model.
@@ -331,9 +319,7 @@ impl<'a> TableLabeller<'a> {
         let mut marked = std::mem::take(&mut column.omitted);
         marked.retain(|row| !is_missing(column.observed.text(*row as usize)));
         let event = |row: &u32| self.event(*row as usize) as usize;
-        if marked.is_empty()
-            || !self.problem.settings.omissions_and_births
-            || self.rows.windows(2).any(|pair| event(&pair[0]) == event(&pair[1]))
+        if marked.is_empty() || self.rows.windows(2).any(|pair| event(&pair[0]) == event(&pair[1]))
         {
             return;
         }
@@ -437,27 +423,6 @@ impl<'a> TableLabeller<'a> {
             classes = self.classes(columns);
         }
         classes
-    }
-
-    /// The factor by which classes should grow to hide the dates; `None` if no size would.
-    fn growth(&self, classes: &[Vec<u32>]) -> Option<f64> {
-        let dates = &self.observed.dates;
-        let Some(limit) = self.problem.settings.privacy.max_risk.filter(|_| !dates.days.is_empty())
-        else {
-            return Some(1.0);
-        };
-        let record = |row: u32, class: u64| (row, self.person(row), class);
-        let records = (0..).zip(classes).flat_map(|(number, class)| {
-            class.iter().map(move |at| record(self.rows[*at as usize], number))
-        });
-        let excess = dates.excess(records, limit);
-        if !classes.is_empty() && excess.guess.max(excess.certain) <= 1.0 {
-            return Some(1.0);
-        }
-        let least = dates.excess(self.rows.iter().map(|row| record(*row, 0)), limit);
-        // Certain finds fall much faster than classes grow. Outliers in time remain in any class.
-        let certain = (excess.certain / (4.0 * least.certain).max(1.0)).sqrt().sqrt();
-        (least.guess <= 1.0).then_some(excess.guess.max(certain))
     }
 
     /// The records with equal labels, as indices of `rows`.

@@ -2,7 +2,7 @@
 //!
 //! Two recodings of one cohort cut across each other, and their overlay leaves patients alone. So a
 //! group of patients is formed once. Newcomers join a group that covers them, or form new ones.
-//! Rules 5 allow only the latter. A column that is added later is recoded within each group.
+//! A column that is added later is recoded within each group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -221,9 +221,7 @@ impl Labelling {
                 changes += 1;
                 is_corrected |= !changes_with_time(problem, patient as u32, slot)
                     && !has_aged(problem, patient, slot);
-                if problem.settings.allows_ageing {
-                    grown += u32::from(self.note_change(problem, slot));
-                }
+                grown += u32::from(self.note_change(problem, slot));
             }
         }
         self.returning += 1;
@@ -306,8 +304,7 @@ impl fmt::Debug for Labelling {
 /// Whether newcomers may join earlier groups. All that is recoded must then be a frozen trait.
 pub(super) fn lets_join(tables: &[Observations], settings: &RecodingSettings<'_>) -> bool {
     let mut columns = tables.iter().flat_map(|table| &table.columns);
-    settings.keeps_values_true
-        && settings.has_one_class()
+    settings.has_one_class()
         && settings.frozen().is_some()
         && columns.all(|own| is_demographic(own) && (is_frozen(own) || is_blank(own)))
 }

@@ -16,9 +16,6 @@ use super::observe::{ColumnHeader, Observations};
 use super::solve::{RecodingProblem, RecodingSolution};
 use super::{RecodingSettings, need};
 
-/// Under rules 3 and earlier, shifted dates enlarge the classes to at most this multiple of k.
-const MOST_GROWTH: usize = 8;
-
 #[derive(Clone, Default)]
 pub(super) struct SolvedTables {
     /// Each file with its columns, whether or not it is recoded.
@@ -41,8 +38,7 @@ pub(super) fn solve(
     let (least, earlier) = (settings.least_class(), settings.tightening.frozen.as_deref());
     let labelling = earlier.map(|earlier| Labelling::begin(&mut tables, earlier, settings));
     let taking_part = tables.iter().filter(|table| table.takes_part());
-    let is_needless = |table: &Observations| settings.is_measured && table.columns.is_empty();
-    if taking_part.clone().all(is_needless) {
+    if taking_part.clone().all(|table| table.columns.is_empty()) {
         let patients = taking_part.map(Observations::patient_count).max().unwrap_or(0);
         return Ok(SolvedTables { patients, labelling, ..SolvedTables::default() });
     }
@@ -50,52 +46,42 @@ pub(super) fn solve(
     let mut problem = RecodingProblem::new(tables, settings)?;
     let patients = problem.cohort.count() - problem.returning.count();
     let mut solved = SolvedTables { patients, labelling, ..SolvedTables::default() };
-    let (mut k, mut last) = (settings.tightening.class_size(least).min(patients).max(least), None);
-    loop {
-        let requirement = problem.requirement(k)?;
-        let Some(mut solution) = solve_with_waiting(&mut problem, &requirement) else { break };
-        problem.hold_back(&solution.waiting);
-        let relaxed = problem.relaxed(&requirement);
-        let of_tables = relaxed.as_ref().unwrap_or(&requirement);
-        let joined = std::mem::take(&mut solution.refined);
-        let mut growth = 1.0_f64;
-        let all = finish::tables(&problem, of_tables, &solution, joined, job)?;
-        for (table, finished) in problem.tables.iter().zip(all) {
-            growth = growth.max(finished.growth);
-            if !finished.figures.columns.is_empty() {
-                solved.tables.insert(table.file.clone(), finished);
-            }
-        }
-        last = Some((requirement, solution));
-        let most = (MOST_GROWTH * least).min(patients);
-        if growth <= 1.0 || k >= most {
-            break;
-        }
-        k = ((k as f64 * growth).ceil() as usize).min(most);
-    }
-    match last {
-        None => solved.refusals.push(need::unsatisfiable(patients, least)),
-        Some((requirement, solution)) => {
-            (solved.traits, ()) = pipeline::join(
-                job.threads,
-                || bounds::of_tables(&problem, &solved.tables),
-                || {
-                    if let Some(labelling) = &mut solved.labelling {
-                        labelling.record(&problem, &solution, &solved.tables);
-                    }
-                },
-            );
-            later_ages::follow(&problem, &mut solved);
-            solved.refusals = need::advice(&problem, &requirement, &solution);
-            if let Some((conflict, words)) =
-                conflict(&problem, &requirement, &solution, &for_trials)
-            {
-                solved.conflicts.push(conflict);
-                solved.refusals.push(words);
-            }
-            solved.joined = Some(solution.joined(&problem)).filter(|joined| joined.parts.len() > 1);
+    let k = settings.tightening.class_size(least).min(patients).max(least);
+    let requirement = problem.requirement(k)?;
+    let Some(mut solution) = solve_with_waiting(&mut problem, &requirement) else {
+        solved.refusals.push(need::unsatisfiable(patients, least));
+        return Ok(solved);
+    };
+
+    problem.hold_back(&solution.waiting);
+    let relaxed = problem.relaxed(&requirement);
+    let of_tables = relaxed.as_ref().unwrap_or(&requirement);
+    let joined = std::mem::take(&mut solution.refined);
+    let all = finish::tables(&problem, of_tables, &solution, joined, job)?;
+    for (table, finished) in problem.tables.iter().zip(all) {
+        if !finished.figures.columns.is_empty() {
+            solved.tables.insert(table.file.clone(), finished);
         }
     }
+
+    // Bounds and frozen labels are those of the first ages, so later ages follow afterwards.
+    (solved.traits, ()) = pipeline::join(
+        job.threads,
+        || bounds::of_tables(&problem, &solved.tables),
+        || {
+            if let Some(labelling) = &mut solved.labelling {
+                labelling.record(&problem, &solution, &solved.tables);
+            }
+        },
+    );
+    later_ages::follow(&problem, &mut solved);
+
+    solved.refusals = need::advice(&problem, &requirement, &solution);
+    if let Some((conflict, words)) = conflict(&problem, &requirement, &solution, &for_trials) {
+        solved.conflicts.push(conflict);
+        solved.refusals.push(words);
+    }
+    solved.joined = Some(solution.joined(&problem)).filter(|joined| joined.parts.len() > 1);
     Ok(solved)
 }
 

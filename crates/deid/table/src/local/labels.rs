@@ -89,10 +89,6 @@ impl TableLabels {
         binding.quasi_identifiers.sort_unstable();
         if self.quasi_identifiers.is_empty() {
             binding.quasi_identifiers.clear();
-            binding.known.take_if(|known| !self.left_out.is_empty() || known.shifted.is_empty());
-        }
-        if let Some(known) = &mut binding.known {
-            known.values.retain(|at| self.quasi_identifiers.contains(at));
         }
     }
 

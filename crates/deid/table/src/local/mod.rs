@@ -26,7 +26,8 @@
 //! | `lists` | finds the tables of diagnoses and procedures, whose rows may be omitted |
 //! | `omissions` | hide which visits had an entry omitted |
 //! | `births`, `timeline` | keep births before visits; move dates with recoded stays |
-//! | `tightening`, `dates` | give up more when the risk is too high; the same for earlier rules |
+//! | `dates` | finds the columns of dates, and the first day of each record |
+//! | `tightening` | gives up more when the risk is too high |
 //! | `group`, `public` | recode some tables together; cut the links of a public release |
 //! | `shards`, `spill` | recode the demographics of a large cohort in parts, which wait in files |
 //! | `settings` | what the plan and the run ask of a recoding |
@@ -81,8 +82,7 @@ use medveil_deid_core::assess::{Joined, Knowledge};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::model::Model;
-use medveil_deid_core::plan::{Plan, Privacy};
-use medveil_deid_core::rules::Rules;
+use medveil_deid_core::plan::Plan;
 use medveil_deid_core::search::SearchResult;
 use medveil_deid_core::study::Study;
 use medveil_risk::Place;
@@ -90,7 +90,7 @@ use medveil_words::Words;
 
 pub use self::bands::{Band, Conflict, TraitOutcome, WayOut};
 pub use self::check::LabelCheck;
-use self::finish::{DATES_REMOVED, LabelledTable};
+use self::finish::LabelledTable;
 pub use self::frozen::{Labelling, Waiting};
 use self::group::SolvedTables;
 pub(super) use self::labels::TableLabels;
@@ -126,28 +126,12 @@ pub struct LocalRecoding {
 }
 
 impl LocalRecoding {
-    /// Recodes these tables, of which those of patients and visits come first. `folder` has the
-    /// plan's hierarchy files.
+    /// Recodes these tables, of which those of patients and visits come first. The plan comes with
+    /// the folder of its hierarchy files.
     ///
     /// # Errors
     /// The plan names a column that no table has, a hierarchy does not fit, or the run was stopped.
     pub fn new(
-        tables: Vec<Observations>,
-        privacy: &Privacy,
-        folder: Option<&Path>,
-        study: &Study,
-        job: &Job<'_>,
-    ) -> Result<LocalRecoding, TableError> {
-        let tightening = &Tightening::default();
-        LocalRecoding::solve(
-            tables,
-            &RecodingSettings::new(privacy, folder, study, tightening, job.threads),
-            job,
-        )
-    }
-
-    /// Like [`new`](Self::new), under the rules of a plan, and with what it must give up besides.
-    pub fn of_plan(
         tables: Vec<Observations>,
         plan: (&Plan, Option<&Path>),
         study: &Study,
@@ -184,7 +168,7 @@ impl LocalRecoding {
                 let is_date = header.is_date && !settings.knows_everything;
                 recoding.has_dates |= is_date;
                 if is_date && settings.tightening.removes_dates {
-                    table.leave_out(at, &header.name, DATES_REMOVED);
+                    table.leave_out(at, &header.name, "dates-removed");
                 } else if settings.tightening.left_out.contains(&(file.clone(), at)) {
                     table.leave_out(at, &header.name, "left-out");
                 } else if is_date && !timelines.is_empty() {
@@ -217,8 +201,7 @@ impl LocalRecoding {
 
     /// Whether a plan freezes only fixed traits, and limits the risk of the states that it passes.
     pub fn passes_states(plan: &Plan) -> bool {
-        Rules::of_plan(plan).describes_variables
-            && Knowledge::assumed_by(plan) == Knowledge::Demographics
+        Knowledge::assumed_by(plan) == Knowledge::Demographics
             && plan.privacy.as_ref().is_some_and(|privacy| privacy.max_risk.is_some())
             && LocalRecoding::frozen_class_size(plan).is_some()
     }
@@ -252,7 +235,7 @@ impl LocalRecoding {
         &self.conflicts
     }
 
-    /// The bands of each column of numbers or dates. Empty before rules 6.
+    /// The bands of each column of numbers or dates.
     pub fn traits(&self) -> &[TraitOutcome] {
         &self.traits
     }
@@ -277,7 +260,7 @@ pub(super) fn search<R: TableReader>(
 ) -> Result<Option<Generalisation>, TableError> {
     let (tables, tightening) = (vec![observe::<R>(input, terms, job)?], &Tightening::default());
     let plan = (terms.plan, folder);
-    let mut recoding = LocalRecoding::of_plan(tables, plan, terms.study, tightening, job)?;
+    let mut recoding = LocalRecoding::new(tables, plan, terms.study, tightening, job)?;
     Ok(recoding.take(terms.beside.file))
 }
 

@@ -94,7 +94,7 @@ pub(super) fn advice(
     requirement: &Requirement,
     solution: &RecodingSolution,
 ) -> Vec<Words> {
-    // Shifted dates may have enlarged the classes beyond the plan's k.
+    // The measured risk may have enlarged the classes beyond the plan's k.
     let (k, least) = (requirement.k(), Requirement::class_size(&problem.settings.models));
     let needed = || (0..problem.attributes.len()).filter(|at| problem.attributes[*at].is_needed);
     let name = |at: usize| {

@@ -13,18 +13,17 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Privacy};
-use medveil_deid_core::rules::Rules;
 use medveil_schema::{ColumnRoles, Role as SourceRole, ValueType};
 
 use super::births;
 use super::companions::family_of_kind;
-use super::dates::{self, KnownDates};
+use super::dates::{self, RecordDays};
 use super::echoes::StayCopies;
 use super::lists::may_omit_rows;
 use super::runs::runs;
 use super::spill::SpilledRecords;
 use super::stay::StayColumns;
-use crate::bind::{Binding, visit};
+use crate::bind::Binding;
 use crate::block::ColumnBlock;
 use crate::execute::{BlockSelection, transform};
 use crate::fingerprints::{ids, people};
@@ -50,7 +49,7 @@ pub struct Observations {
     pub(super) visits: Vec<u64>,
     /// Whether the table has dates of events, which tell the time between its records.
     pub(super) is_dated: bool,
-    pub(super) dates: KnownDates,
+    pub(super) dates: RecordDays,
     pub(super) echoes: StayCopies,
     /// Whether rows can be omitted without harm to other tables.
     pub(super) may_omit: bool,
@@ -59,9 +58,6 @@ pub struct Observations {
     #[borsh(skip)]
     pub(super) spilled: Option<SpilledRecords>,
 }
-
-/// Up to this many records, a table without quasi-identifiers is checked for its dates alone.
-const SHORT_TABLE: usize = 20_000;
 
 /// Any column of the table.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
@@ -220,8 +216,6 @@ impl Observations {
         self.released.extend(part.released);
         self.patients.extend(part.patients);
         self.visits.extend(part.visits);
-        self.dates.shift = self.dates.shift.max(part.dates.shift);
-        self.dates.days.extend(part.dates.days);
         self.dates.firsts.extend(part.dates.firsts);
         self.dates.admissions.extend(part.dates.admissions);
         self.echoes.absorb(&part.echoes);
@@ -280,7 +274,7 @@ impl Observations {
             released: pick(&self.released, rows),
             patients: pick(&self.patients, rows),
             is_dated: self.is_dated,
-            dates: KnownDates { firsts: pick(&self.dates.firsts, rows), ..KnownDates::default() },
+            dates: RecordDays { firsts: pick(&self.dates.firsts, rows), ..RecordDays::default() },
             ..Observations::empty(&self.file)
         }
     }
@@ -291,9 +285,8 @@ impl Observations {
 
     /// Whether the table may need recoding.
     pub(super) fn takes_part(&self) -> bool {
-        let is_short = (1..=SHORT_TABLE).contains(&self.dates.days.len());
         let limits_births = !self.dates.firsts.is_empty();
-        self.released.contains(&true) && (self.has_quasi_identifiers() || is_short || limits_births)
+        self.released.contains(&true) && (self.has_quasi_identifiers() || limits_births)
     }
 
     /// The number of patients. If the table names none, each record counts as one.
@@ -391,14 +384,12 @@ pub(crate) fn observe<R: TableReader>(
     if let Some(privacy) = &terms.plan.privacy {
         let observer = BlockObserver {
             privacy,
-            is_measured: Rules::of_plan(terms.plan).limits_measured_risk,
             knows_everything: Knowledge::assumed_by(terms.plan) == Knowledge::Everything,
             drops_records: terms.plan.rules.iter().any(|rule| rule.action.drops_records())
                 || terms.plan.needs().selects_items(),
         };
         // Only demographics are recoded in shards. Other searches need all records at once.
-        let may_spill =
-            observer.is_measured && Knowledge::assumed_by(terms.plan) == Knowledge::Demographics;
+        let may_spill = Knowledge::assumed_by(terms.plan) == Knowledge::Demographics;
         let mut table = BoundTable::<R>::open(input, terms, job)?;
         let reads_all = observer.reads_all(&table.binding);
         table.scan(
@@ -416,9 +407,7 @@ pub(crate) fn observe<R: TableReader>(
 
 struct BlockObserver<'a> {
     privacy: &'a Privacy,
-    /// Whether the plan's limit applies to the measured risk.
-    is_measured: bool,
-    /// If so, each record is recoded by itself, with all of its columns.
+    /// Whether a recipient may know every column. Each record is then recoded by itself.
     knows_everything: bool,
     drops_records: bool,
 }
@@ -430,29 +419,20 @@ impl BlockObserver<'_> {
 
     /// The dates that no recoded birth date may follow.
     fn after_birth(&self, binding: &Binding, columns: &[ObservedColumn]) -> Vec<usize> {
-        let is_true = binding.rules.keeps_values_true;
-        let kinds = [Some(Kind::BirthDate), Some(Kind::Age)];
-        let kinds = if is_true { &kinds[..] } else { &kinds[..1] };
-        let has_births = columns.iter().any(|column| kinds.contains(&column.kind()));
+        if self.knows_everything {
+            return Vec::new();
+        }
+        let dates = Vec::from_iter(dates::released(binding));
         let is_event =
             |at: &usize| binding.lists_visits || binding.roles[*at].has(SourceRole::Death);
-        let mut dates = match is_true {
-            _ if self.knows_everything => Vec::new(),
-            true => dates::released(binding).collect(),
-            false => dates::columns(binding).collect(),
-        };
-        let takes_all =
-            has_births || is_true && (!columns.is_empty() || dates.iter().any(is_event));
-        dates.retain(|at| takes_all || self.is_measured && is_event(at));
-        dates
+        if !columns.is_empty() || dates.iter().any(is_event) { dates } else { Vec::new() }
     }
 
     /// The dates of any other table, such as one of results, if the run releases births.
     fn other_dates(&self, binding: &Binding) -> Vec<usize> {
         let tables = binding.model.iter().flat_map(|model| model.extract.schema().tables());
         let mut columns = tables.flat_map(|table| &table.columns);
-        let applies = binding.rules.keeps_values_true
-            && !self.knows_everything
+        let applies = !self.knows_everything
             && binding.patient.is_some()
             && columns.any(|column| column.kind == Some(Kind::BirthDate) && !column.remove);
         dates::released(binding).filter(|_| applies).collect()
@@ -523,8 +503,7 @@ impl BlockObserver<'_> {
     /// Whether it needs more than the first block.
     fn reads_all(&self, binding: &Binding) -> bool {
         let columns = self.columns(binding);
-        !self.is_measured
-            || self.drops_records
+        self.drops_records
             || !columns.is_empty()
             || !self.after_birth(binding, &columns).is_empty()
             || !self.other_dates(binding).is_empty()
@@ -541,16 +520,12 @@ impl BlockObserver<'_> {
         let stay = StayColumns::find(binding).filter(|_| self.infers_visit());
         let mut columns = self.columns(binding);
         let is_observed = !columns.is_empty() || stay.is_some();
-        let date = dates::known(binding).filter(|_| {
-            self.privacy.max_risk.is_some() && (is_observed || first <= SHORT_TABLE as u64)
-        });
         let after_birth = self.after_birth(binding, &columns);
         let other_dates = self.other_dates(binding);
         let roll_call = terms.beside.alike.and_then(SharedFacts::roll_call);
         let pseudonyms = roll_call.and_then(|_| pseudonym_column(binding));
         let is_wanted = |at: usize| {
-            date.is_some_and(|(date, _)| date == at)
-                || after_birth.contains(&at)
+            after_birth.contains(&at)
                 || other_dates.contains(&at)
                 || pseudonyms == Some(at)
                 || columns.iter().any(|column| column.at == at)
@@ -568,16 +543,14 @@ impl BlockObserver<'_> {
             headers: headers(binding),
             left_out: left_out(terms, binding, rows, &done),
             is_dated: dates::columns(binding).next().is_some()
-                || binding.rules.keeps_values_true
-                    && !self.knows_everything
-                    && dates::released(binding).next().is_some(),
+                || !self.knows_everything && dates::released(binding).next().is_some(),
             may_omit: (terms.beside.alike.is_none() || terms.beside.grain == Grain::Part)
                 && binding.model.as_ref().is_some_and(|model| {
                     may_omit_rows(terms.plan, &model.table) && !model.is_referenced()
                 }),
             ..Observations::default()
         };
-        if !is_observed && date.is_none() && after_birth.is_empty() {
+        if !is_observed && after_birth.is_empty() {
             part.add_first_days(&other_dates, binding, rows, &done);
             return Ok(part);
         }
@@ -586,8 +559,7 @@ impl BlockObserver<'_> {
             if part.released[row] { done.released(binding, rows, row, at) } else { "" }
         };
         for column in &mut columns {
-            let may_be_pooled = binding.rules.keeps_values_true
-                && column.kind() == Some(Kind::BirthDate)
+            let may_be_pooled = column.kind() == Some(Kind::BirthDate)
                 && binding.columns[column.at].change() == Change::Coarser;
             let excess =
                 may_be_pooled.then(|| MEAN_EXCESS * i32::from(terms.plan.averages_oldest()));
@@ -607,18 +579,6 @@ impl BlockObserver<'_> {
                     }
                 };
                 column.codes.push(code);
-            }
-        }
-        if let Some((at, shift)) = date {
-            let order = binding.date_orders.get(at).copied();
-            let day = |text: &str| dates::first_day(text, order).unwrap_or(dates::NO_DAY);
-            part.dates.shift = shift;
-            let raw = rows.columns[at].map(day);
-            let hidden = day("");
-            part.dates.days = raw.into_iter().map(|raw| [raw, hidden]).collect();
-            for run in runs((binding, rows, &done), &[at], |row| part.released[row]) {
-                let shown = day(text(run.start, at));
-                part.dates.days[run].iter_mut().for_each(|days| days[1] = shown);
             }
         }
         if !after_birth.is_empty() {
@@ -641,15 +601,11 @@ impl BlockObserver<'_> {
                     column.code(&days.map(|days| days.to_string()).unwrap_or_default())
                 });
                 column.codes.resize(run.end, code);
-                if self.is_measured {
-                    part.dates.admissions.resize(run.end, admission);
-                }
+                part.dates.admissions.resize(run.end, admission);
             }
             columns.push(column);
         }
-        let first_visit = || visit(binding).or_else(|| binding.model.as_ref()?.episode());
-        let visits = if self.is_measured { binding.visit } else { first_visit() };
-        let visits = visits.filter(|_| self.knows_visit()).map(|at| ids(binding, at, rows));
+        let visits = binding.visit.filter(|_| self.knows_visit()).map(|at| ids(binding, at, rows));
         let (patients, visits) = (people(binding, rows), visits.unwrap_or_default());
         if let Some(roll_call) = roll_call {
             roll_call.add(binding, rows, (&patients, &done));

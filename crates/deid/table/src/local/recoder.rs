@@ -57,7 +57,7 @@ impl Recoder {
         let Some(privacy) = &plan.privacy else { return Ok(LocalRecoding::default()) };
         let privacy = &privacy.for_study(study);
         let settings =
-            &RecodingSettings::new(privacy, folder, study, tightening, job.threads).under(plan);
+            &RecodingSettings::new((plan, folder), privacy, study, tightening, job.threads);
         let recoding = match tightening.shards() {
             1 => LocalRecoding::finish(self.solution(settings, job)?, settings),
             _ => shards::solve(self.tables_for_try(), settings, job)?,
@@ -74,7 +74,7 @@ impl Recoder {
         if let Some((_, solved)) = self.solved.iter().find(|(own, _)| *own == wanted) {
             return Ok(solved.clone());
         }
-        check_size(&self.tables, settings, job)?;
+        check_size(&self.tables, job)?;
         let records: u64 = self.tables.iter().map(Observations::len).sum();
         if self.is_last_try || records * BYTES_PER_RECORD > job.memory as u64 {
             return solve(self.tables_for_try(), settings, job);
@@ -122,16 +122,11 @@ pub(super) fn solve(
     Ok(SolvedTables { headers, refusals, ..solved })
 }
 
-/// Refuses a search over all records that would take many times the run's memory. Earlier rules had
-/// no such limit, and their releases must be repeatable.
-fn check_size(
-    tables: &[Observations],
-    settings: &RecodingSettings<'_>,
-    job: &Job<'_>,
-) -> Result<(), TableError> {
+/// Refuses a search over all records that would take many times the run's memory.
+fn check_size(tables: &[Observations], job: &Job<'_>) -> Result<(), TableError> {
     let records: u64 = tables.iter().map(Observations::len).sum();
     let limit = job.memory.saturating_mul(MEMORY_FACTOR);
-    if settings.is_measured && records > shards::RECORDS.max(limit as u64 / BYTES_PER_RECORD) {
+    if records > shards::RECORDS.max(limit as u64 / BYTES_PER_RECORD) {
         return Err(TableError::new(Trouble::TooMuchToHold { limit }));
     }
     Ok(())
@@ -172,13 +167,7 @@ mod tests {
                 .emptying(emptied.map(|at| ("a.csv".to_owned(), at)).into_iter());
             let [later, fresh] = [
                 recoder.recode((&plan, None), &study, &tightening, &job),
-                LocalRecoding::of_plan(
-                    vec![table.clone()],
-                    (&plan, None),
-                    &study,
-                    &tightening,
-                    &job,
-                ),
+                LocalRecoding::new(vec![table.clone()], (&plan, None), &study, &tightening, &job),
             ]
             .map(|found| borsh::to_vec(&found.unwrap()).unwrap());
             assert_eq!(later, fresh);

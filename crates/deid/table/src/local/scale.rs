@@ -35,9 +35,9 @@ pub(super) struct ValueScale {
 /// How a class of different values is released.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum LabelForm {
-    /// As their mean, with this many decimals.
+    /// As a number within their band, with this many decimals.
     Number(usize),
-    /// As their mean date, with day and month in this order.
+    /// As a date within their band, with day and month in this order.
     Date(Order),
     /// As the age band that covers theirs.
     Band,
@@ -95,7 +95,7 @@ impl ValueScale {
             }
             scale.majority = scale.nodes.get(&majority).copied();
         } else if let Some(form) =
-            ordered_form(column, &unpooled(column, &present, settings)).filter(|_| given.is_none())
+            ordered_form(column, &unpooled(column, &present)).filter(|_| given.is_none())
         {
             scale.form = form;
             // A visit without a night is no short stay, and is never averaged with one.
@@ -280,12 +280,8 @@ pub(super) fn range_text(range: (u8, u8)) -> String {
 }
 
 /// The values of a column, with pooled births in the notation of the others.
-fn unpooled<'a>(
-    column: &ObservedColumn,
-    values: &[&'a str],
-    settings: &RecodingSettings<'_>,
-) -> Vec<&'a str> {
-    if !settings.keeps_values_true || column.kind() != Some(Kind::BirthDate) {
+fn unpooled<'a>(column: &ObservedColumn, values: &[&'a str]) -> Vec<&'a str> {
+    if column.kind() != Some(Kind::BirthDate) {
         return values.to_vec();
     }
     values.iter().map(|value| value.trim_start_matches(POOLED)).collect()
@@ -296,9 +292,7 @@ fn drafted(kind: Option<Kind>, values: &[&str], settings: &RecodingSettings<'_>)
     let is_place = matches!(kind, Some(Kind::Geography | Kind::DivisionCode));
     let is_chinese = |value: &&str| address::generalize(value, Level::Province, &mut String::new());
     match draft_all_levels(kind, values, settings.day).0 {
-        HierarchySpec::Flat(_)
-            if settings.keeps_values_true && is_place && values.iter().any(is_chinese) =>
-        {
+        HierarchySpec::Flat(_) if is_place && values.iter().any(is_chinese) => {
             HierarchySpec::Division(Division {
                 other: Some(SUPPRESSED.into()),
                 ..Division::default()

@@ -13,7 +13,6 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 use medveil_risk::Place;
 
@@ -32,18 +31,8 @@ pub(super) struct RecodingSettings<'a> {
     pub(super) folder: Option<&'a Path>,
     /// The day for which ages are computed.
     pub(super) day: Date,
-    /// Whether `omissions` and `births` apply.
-    pub(super) omissions_and_births: bool,
-    /// Whether the plan's limit applies to the measured risk.
-    pub(super) is_measured: bool,
     /// Whether a recipient is assumed to know every released column.
     pub(super) knows_everything: bool,
-    /// Whether the name of a kind means that kind alone, and no column with such a header.
-    pub(super) follows_dictionary: bool,
-    /// Whether the values that grow with a patient count as one change between deliveries.
-    pub(super) allows_ageing: bool,
-    /// Whether [`bands`](super::bands) apply.
-    pub(super) keeps_values_true: bool,
     pub(super) needs: Needs,
     /// How many patients the study lets wait, if it says so.
     pub(super) max_waiting: Option<u32>,
@@ -58,49 +47,30 @@ pub(super) struct RecodingSettings<'a> {
 }
 
 impl<'a> RecodingSettings<'a> {
+    /// `privacy` is that of the plan, without the needs that the study has waived.
     pub(super) fn new(
+        (plan, folder): (&Plan, Option<&'a Path>),
         privacy: &'a Privacy,
-        folder: Option<&'a Path>,
         study: &Study,
         tightening: &'a Tightening,
         threads: NonZeroUsize,
     ) -> Self {
         let (texts, models) = asked(privacy).unwrap_or_default().into_iter().unzip();
+        let age_rule = plan.rule_for_column("", Some(Kind::Age));
         RecodingSettings {
             privacy,
             texts,
             models,
             folder,
             day: study.day(),
-            omissions_and_births: study.recodes_omissions_and_births(),
-            is_measured: false,
-            knows_everything: false,
-            follows_dictionary: false,
-            allows_ageing: false,
-            keeps_values_true: false,
-            needs: Needs::default(),
-            max_waiting: None,
+            knows_everything: Knowledge::assumed_by(plan) == Knowledge::Everything,
+            needs: plan.stated_needs().cloned().unwrap_or_default(),
+            max_waiting: plan.needs().max_waiting(),
             given_up: None,
-            top_age: None,
+            top_age: age_rule.and_then(|rule| plan.rules[rule].action.top()).map(|top| top as i64),
             tightening,
             threads,
             preparation: None,
-        }
-    }
-
-    /// The same under the rules of a plan.
-    pub(super) fn under(self, plan: &Plan) -> Self {
-        let age_rule = plan.rule_for_column("", Some(Kind::Age));
-        RecodingSettings {
-            is_measured: Rules::of_plan(plan).limits_measured_risk,
-            knows_everything: Knowledge::assumed_by(plan) == Knowledge::Everything,
-            follows_dictionary: Rules::of_plan(plan).follows_dictionary,
-            allows_ageing: Rules::of_plan(plan).describes_variables,
-            keeps_values_true: Rules::of_plan(plan).keeps_values_true,
-            needs: plan.stated_needs().cloned().unwrap_or_default(),
-            max_waiting: plan.needs().max_waiting(),
-            top_age: age_rule.and_then(|rule| plan.rules[rule].action.top()).map(|top| top as i64),
-            ..self
         }
     }
 
@@ -111,8 +81,7 @@ impl<'a> RecodingSettings<'a> {
 
     /// Whether a patient has one class for all records, because no single visit is protected.
     pub(super) fn has_one_class(&self) -> bool {
-        self.allows_ageing
-            && self.privacy.knows.is_none_or(|knows| knows == Knows::Demographics)
+        self.privacy.knows.is_none_or(|knows| knows == Knows::Demographics)
             && !self.knows_everything
     }
 
@@ -143,8 +112,6 @@ pub struct Tightening {
     pub(super) restarts: u8,
     /// The class size from which they start, if even that fails whichever columns go.
     pub(super) restart_size: usize,
-    /// Whether dates outlast all classes if they tell nothing that the recipient knows.
-    pub(super) spares_dates: bool,
     /// The labels of the study's earlier deliveries, if labels are frozen.
     pub(super) frozen: Option<SharedLabels>,
     /// Whether the run can hold patients back for a later delivery.
@@ -169,7 +136,7 @@ impl Tightening {
     /// Lets classes shrink again when a column goes, and leaves room for states if there are any.
     #[must_use]
     pub fn for_variables(self, has_states: bool) -> Self {
-        Tightening { has_states, restarts: 3, spares_dates: true, ..self }
+        Tightening { has_states, restarts: 3, ..self }
     }
 
     /// The same, with these columns emptied too.

@@ -277,7 +277,7 @@ mod tests {
             progress: &|_| (),
         };
         let tightening = Tightening { shards, ..Tightening::default() };
-        let found = LocalRecoding::of_plan(vec![table], (&plan, None), &study, &tightening, &job);
+        let found = LocalRecoding::new(vec![table], (&plan, None), &study, &tightening, &job);
         let found = found.unwrap();
         let labels = found.labels("visits.csv").unwrap();
         assert_eq!(labels.stored.is_some(), shards > 1 && spill_every <= ROWS);

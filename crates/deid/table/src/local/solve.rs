@@ -87,11 +87,7 @@ impl<'a> RecodingProblem<'a> {
             }
         }
         let has_births = attributes.iter().any(|a| a.kind == Some(Kind::BirthDate));
-        let first_days = if has_births && settings.omissions_and_births {
-            births::first_days(&tables, &cohort)
-        } else {
-            Vec::new()
-        };
+        let first_days = if has_births { births::first_days(&tables, &cohort) } else { Vec::new() };
         let returning = ReturningPatients::new(&cohort, settings.frozen());
         let mut problem = RecodingProblem {
             settings,
@@ -107,12 +103,9 @@ impl<'a> RecodingProblem<'a> {
             has_dates,
             held: BTreeSet::new(),
         };
-        if settings.keeps_values_true {
-            let days = other_days.with_visits(&problem.first_days, &problem.cohort);
-            for at in 0..problem.attributes.len() {
-                problem.attributes[at].banding =
-                    Banding::new(&problem, &problem.attributes[at], &days);
-            }
+        let days = other_days.with_visits(&problem.first_days, &problem.cohort);
+        for at in 0..problem.attributes.len() {
+            problem.attributes[at].banding = Banding::new(&problem, &problem.attributes[at], &days);
         }
         Ok(problem)
     }
@@ -130,8 +123,7 @@ impl<'a> RecodingProblem<'a> {
         let are_few = 3 * k >= patients && k > 4 * self.settings.least_class();
         let is_last_resort =
             k >= patients || are_few && !self.attributes.iter().any(|own| own.is_needed);
-        let applies =
-            self.settings.keeps_values_true && self.protected.is_empty() && !is_last_resort;
+        let applies = self.protected.is_empty() && !is_last_resort;
         applies.then(|| Requirement::new(self.settings.least_class().max(k / 3)))
     }
 
@@ -342,13 +334,9 @@ impl<'a> RecodingProblem<'a> {
         let is_frozen = attribute.of_patient && nodes.clone().all(|node| node == Domain::ABSENT);
         match earlier {
             // Only the loss counts. The tables get the frozen text.
-            Some(earlier) if is_frozen && self.settings.keeps_values_true => {
+            Some(earlier) if is_frozen => {
                 let label = shown_label(earlier, attribute).unwrap_or_default();
                 class.iter().for_each(|patient| recoded.adopt(attribute, *patient, &label));
-            }
-            Some(_) if is_frozen => {
-                let nodes = class.iter().map(|patient| attribute.main(*patient));
-                recoded.label(attribute, nodes, class, 0, None);
             }
             Some(_) if class.len() < self.settings.least_class() => {}
             _ => {
@@ -365,12 +353,7 @@ impl<'a> RecodingProblem<'a> {
         }
         let latest = |patient: &u32| {
             let day = (*self.first_days.get(*patient as usize)?)?;
-            births::latest(
-                &attribute.scale,
-                attribute.main(*patient),
-                day,
-                self.settings.is_measured,
-            )
+            births::latest(&attribute.scale, attribute.main(*patient), day)
         };
         patients.iter().filter_map(latest).reduce(f64::min)
     }

@@ -10,7 +10,7 @@
 //! 3. When they can grow no more, the columns of step 1 go in any case.
 //! 4. Dates go, and all starts again.
 //!
-//! From rules 6 on, a derived number or a group key goes first, unless somewhat larger classes will
+//! A derived number or a group key goes before all of these, unless somewhat larger classes will
 //! do. Classes that have grown for a column start again from k once it has gone. And nothing is
 //! given up for a derived column that must stay and that no class size hides: the run is refused.
 //!
@@ -154,9 +154,10 @@ impl Tightening {
             false => size_for(size, guess, limit),
         };
         let grown = grown.min(LARGEST_STEP * size);
+        // Dates outlast all classes if they tell nothing that the recipient knows.
         let are_dates_harmless =
             found.grade.knows == Knowledge::Demographics && found.derived_floor == 0.0;
-        let spares_dates = self.spares_dates && are_dates_harmless && size < patients;
+        let spares_dates = are_dates_harmless && size < patients;
         if size < most && guess > limit {
             next.class_size = grown.min(most);
             if skips_sizes && echoes.is_some_and(|best| !room.is_enough(best)) {

@@ -11,7 +11,6 @@ pub(super) struct CoarsenAction {
     pub(super) form: ValueType,
     /// Whether a class is written as its first day, and the oldest as their last year.
     pub(super) keeps_type: bool,
-    pub(super) reads_compact_months: bool,
 }
 
 impl Transform for CoarsenAction {
@@ -29,8 +28,7 @@ impl Transform for CoarsenAction {
                 let year = medveil_schema::dates::year_of_period(&cell.value.text());
                 Some(year.ok_or(Refusal::NotADate)?.to_string())
             }
-            _ if self.reads_compact_months => compact_month(&cell.value.text()),
-            _ => None,
+            _ => compact_month(&cell.value.text()),
         };
         let (start, value) = (out.len(), date.as_deref().map_or(cell.value, Secret));
         let effect = self.inner.apply(&Cell { value, ..*cell }, out)?;

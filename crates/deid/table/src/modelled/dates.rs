@@ -49,7 +49,6 @@ pub(super) fn shifted(
                 required: column.required,
                 step: step(model, column),
                 truncation: period.zip(action.truncation()),
-                reads_compact_months: model.reads_compact_months,
             })
         }
     }
@@ -93,7 +92,6 @@ pub(super) fn coarser(
         inner: with_pooled_births(model, column, action, site)?,
         form,
         keeps_type,
-        reads_compact_months: model.reads_compact_months,
     });
     let output = if keeps_type { Output::Same } else { method.output };
     Ok(Fate::Apply { action: method.name, output, transform })

@@ -31,7 +31,6 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Match, Plan};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{LazyRecords, Study};
 use medveil_schema::screen::units_per_year;
 use medveil_schema::{Column, Table, ValueType};
@@ -65,8 +64,6 @@ pub(super) struct TableModel {
     step_of_last_years: u16,
     averages_oldest: bool,
     relies_on_shift: bool,
-    /// Whether `202307` among dates is a month.
-    reads_compact_months: bool,
 }
 
 impl TableModel {
@@ -105,7 +102,6 @@ impl TableModel {
             step_of_last_years: plan.step_of_last_years(),
             averages_oldest: plan.averages_oldest(),
             relies_on_shift: plan.relies_on_shift(),
-            reads_compact_months: Rules::of_plan(plan).shifts_every_date,
         }))
     }
 

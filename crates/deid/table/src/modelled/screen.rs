@@ -16,7 +16,6 @@ use medveil_deid_core::cell::identity;
 use medveil_deid_core::extract::Notice;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{LazyRecords, Study};
 use medveil_identifiers::name::is_eastern;
 use medveil_schema::screen::{
@@ -38,10 +37,6 @@ pub(crate) struct CellScreen {
     actions: BTreeMap<Kind, Box<dyn Transform>>,
     /// Whether a rule keeps each column by name. Then only direct identifiers are removed.
     named: Vec<bool>,
-    /// Whether `600-1200` is a range, and no serial number.
-    keeps_ranges: bool,
-    follows_dictionary: bool,
-    finds_coordinates: bool,
     /// Fingerprints of recent cells that are harmless with any patient.
     harmless: Vec<AtomicU64>,
     /// What recent item names announce.
@@ -64,20 +59,14 @@ impl CellScreen {
             let rule = column.rule.map(|rule| &plan.rules[rule]);
             rule.is_some_and(|rule| matches!(rule.matcher, Match::Column(_)) && !rule.infers())
         };
-        let rules = Rules::of_plan(plan);
         let generalises = plan.privacy.as_ref().is_some_and(|own| own.asks() && own.searches());
         // The action on ages tells which of them may stay.
-        let is_hidden = |kind: &Kind| {
-            rules.hides_implied_values && (generalises || *kind != Kind::Age && !is_kept(kind))
-        };
+        let is_hidden = |kind: &Kind| generalises || *kind != Kind::Age && !is_kept(kind);
         CellScreen {
             hidden_answers: Kind::ALL.iter().copied().filter(is_hidden).collect(),
             kept: Kind::ALL.iter().copied().filter(is_kept).collect(),
             actions: [Kind::Age, Kind::FreeText].into_iter().filter_map(prepared).collect(),
             named: columns.iter().map(is_named).collect(),
-            keeps_ranges: rules.tables.recognises_notation,
-            follows_dictionary: rules.follows_dictionary,
-            finds_coordinates: rules.describes_variables,
             harmless: (0..CACHE).map(|_| AtomicU64::new(0)).collect(),
             items: Mutex::default(),
         }
@@ -113,14 +102,13 @@ impl CellScreen {
             !self.kept.contains(kind)
                 && (!self.named[at] || kind.class() == Class::DirectIdentifier)
         };
-        let is_tested = self.follows_dictionary
-            && column.is_confirmed_by_person()
-            && column.value_type != ValueType::Narrative;
+        let is_tested =
+            column.is_confirmed_by_person() && column.value_type != ValueType::Narrative;
         let note = |notice, row: usize| {
             model.extract.notice(&model.table.file, &column.name, notice, records[row].origin().1);
         };
         let (seed, mut changes) = (push(SEED, &column.name), Vec::new());
-        let resembled = |text: &str| self.resembled(column, text, matters);
+        let resembled = |text: &str| resembled_kind(column, text, matters);
         // Each distinct value is judged once. Most are harmless whoever the patient is.
         let doubtful = rows.columns[at].rows_where(&mut |text| {
             if is_small_number(text) {
@@ -185,28 +173,6 @@ impl CellScreen {
         changes
     }
 
-    /// The kind that a draft takes a cell for, if that is not the kind of its column.
-    fn resembled(
-        &self,
-        column: &Column,
-        text: &str,
-        matters: impl Fn(&Kind) -> bool,
-    ) -> Option<Kind> {
-        let kind = stray(column, text, &matters).filter(|_| !(self.keeps_ranges && is_range(text)));
-        let is_cleaned = column.value_type == ValueType::Narrative && matters(&Kind::FreeText);
-        kind.or_else(|| {
-            self.coordinates(column, text)
-                .map(|kind| if is_cleaned { Kind::FreeText } else { kind })
-        })
-    }
-
-    fn coordinates(&self, column: &Column, text: &str) -> Option<Kind> {
-        let is_sought = self.finds_coordinates
-            && column.value_type != ValueType::Public
-            && column.kind != Some(Kind::Procedure);
-        (is_sought && has_coordinates(text)).then_some(Kind::Address)
-    }
-
     /// The rows in which a column has a demographic that must go.
     fn answers(&self, model: &TableModel, at: usize, rows: &ColumnBlock) -> Vec<(usize, Kind)> {
         if self.named[at] || self.hidden_answers.is_empty() {
@@ -233,8 +199,7 @@ impl CellScreen {
         if known.len() > 8 * CACHE {
             known.clear();
         }
-        let read =
-            |item| announced(item).filter(|_| !self.follows_dictionary || !is_false_address(item));
+        let read = |item| announced(item).filter(|_| !is_false_address(item));
         let kind = |item| *known.entry(push(SEED, item)).or_insert_with(|| read(item));
         rows.columns[column].map(kind)
     }
@@ -259,7 +224,7 @@ impl CellScreen {
         let hit = model.extract.index().identifiers().find(text, patient);
         let known = hit.as_ref().filter(|hit| !is_chance(hit)).map(|hit| hit.kind);
         let certain = resembled.and_then(|_| {
-            certainly_stray(column, text, is_personal).or_else(|| self.coordinates(column, text))
+            certainly_stray(column, text, is_personal).or_else(|| coordinates(column, text))
         });
         let is_in_doubt =
             certain.is_none() && hit.as_ref().is_some_and(|hit| is_in_word(text, hit));
@@ -272,6 +237,21 @@ impl CellScreen {
             None => hit.map(|hit| hit.kind).or(resembled).map(Notice::Resemblance),
         }
     }
+}
+
+/// The kind that a draft takes a cell for, if that is not the kind of its column.
+fn resembled_kind(column: &Column, text: &str, matters: impl Fn(&Kind) -> bool) -> Option<Kind> {
+    // `600-1200` is a range of doses, and no serial number.
+    let kind = stray(column, text, &matters).filter(|_| !is_range(text));
+    let is_cleaned = column.value_type == ValueType::Narrative && matters(&Kind::FreeText);
+    kind.or_else(|| {
+        coordinates(column, text).map(|kind| if is_cleaned { Kind::FreeText } else { kind })
+    })
+}
+
+fn coordinates(column: &Column, text: &str) -> Option<Kind> {
+    let is_sought = column.value_type != ValueType::Public && column.kind != Some(Kind::Procedure);
+    (is_sought && has_coordinates(text)).then_some(Kind::Address)
 }
 
 /// Whether a hit is a name of two characters within a longer word. Among many patients, some have

@@ -31,7 +31,6 @@ pub(super) struct ShiftAction {
     pub(super) step: ShiftUnit,
     /// The period at whose ends dates are removed, with the longest shift.
     pub(super) truncation: Option<(Period, i32)>,
-    pub(super) reads_compact_months: bool,
 }
 
 /// The keyed hash of the patient, if the caller has computed it together with others.
@@ -128,9 +127,7 @@ impl ShiftAction {
             return self.number(cell, tag, out);
         }
         let text = cell.value.text();
-        if self.reads_compact_months
-            && let Some(month) = compact_month(&text)
-        {
+        if let Some(month) = compact_month(&text) {
             let mut moved = String::new();
             let effect = self.shift(&Cell { value: Secret(&month), ..*cell }, tag, &mut moved)?;
             out.extend(moved.split('-'));

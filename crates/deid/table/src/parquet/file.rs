@@ -15,7 +15,7 @@ use std::sync::{Arc, OnceLock};
 use arrow_array::{Array, ArrayRef, RecordBatch};
 use arrow_schema::{Field, Schema, SchemaRef};
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_errors::{message, term};
+use medveil_errors::{Message, message, phrase};
 use medveil_scratch::Content;
 use parquet::arrow::ArrowWriter;
 use parquet::basic::Compression;
@@ -253,7 +253,7 @@ impl BatchReader {
         let first = self.done;
         self.done += count;
         if self.done > self.expected || records.is_none() && self.done < self.expected {
-            return Err(damaged(term(
+            return Err(damaged(phrase!(
                 "its record count differs from its footer",
                 "记录数与文件尾的声明不符",
             )));
@@ -356,7 +356,7 @@ pub(super) fn compression_name(compression: Compression) -> &'static str {
 /// they are.
 pub(super) fn guard<T, E: Into<ParquetError>>(
     call: impl FnOnce() -> Result<T, E>,
-    damage: &str,
+    damage: Message,
 ) -> Result<T, TableError> {
     match catch_unwind(AssertUnwindSafe(call)) {
         Ok(Ok(value)) => Ok(value),
@@ -368,8 +368,8 @@ pub(super) fn guard<T, E: Into<ParquetError>>(
     }
 }
 
-pub(super) fn damaged(damage: impl Into<String>) -> TableError {
-    TableError::new(Trouble::Parquet(damage.into()))
+pub(super) fn damaged(damage: Message) -> TableError {
+    TableError::new(Trouble::Parquet(damage))
 }
 
 fn write_error(error: ParquetError) -> TableError {

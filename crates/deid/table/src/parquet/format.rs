@@ -74,7 +74,7 @@ impl TableFormat for Parquet {
         roles: &Roles,
         job: &Job<'_>,
     ) -> Result<Counted, TableError> {
-        recode::count_surveyed(survey, population, roles, job)
+        recode::count(survey, population, roles, job)
     }
 
     fn recode(
@@ -104,7 +104,7 @@ impl TableFormat for Parquet {
         folder: Option<&Path>,
         job: &Job<'_>,
     ) -> Result<Option<Generalisation>, TableError> {
-        run::search_in(input, terms, folder, job)
+        run::search(input, terms, folder, job)
     }
 
     fn deidentify(
@@ -116,7 +116,7 @@ impl TableFormat for Parquet {
         protection: Protection<'_>,
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError> {
-        run::deidentify_in(input, output, terms, protection, job)
+        run::deidentify(input, output, terms, protection, job)
     }
 
     fn hash(

@@ -10,7 +10,7 @@ use arrow_schema::{DataType, Field, Schema, TimeUnit};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use chrono::{NaiveDate, NaiveDateTime, Timelike as _};
 use medveil_deid_core::error::TableError;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use parquet::arrow::ARROW_SCHEMA_META_KEY;
 use parquet::basic::{ConvertedType, LogicalType, Type as Physical};
 use parquet::errors::ParquetError;
@@ -235,7 +235,7 @@ fn arrow_schema(footer: &ParquetMetaData) -> Result<Schema, TableError> {
     };
     guard(
         || decode().ok_or_else(|| ParquetError::General(String::new())),
-        term(
+        phrase!(
             "its Arrow schema is damaged or has a non-standard type, such as Int128",
             "其 Arrow 结构已损坏，或含有 Int128 等非标准类型",
         ),

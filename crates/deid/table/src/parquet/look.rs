@@ -21,7 +21,7 @@ use crate::memo::memoised;
 ///
 /// # Errors
 /// The first fault in source order, with its place.
-pub fn scan(
+pub(super) fn scan(
     file: File,
     options: detect::Options,
     job: &Job<'_>,
@@ -57,7 +57,12 @@ pub fn scan(
 ///
 /// # Errors
 /// The first fault in source order, with its place.
-pub fn hash(file: File, leaves: &Prf, suite: Suite, job: &Job<'_>) -> Result<Side, TableError> {
+pub(super) fn hash(
+    file: File,
+    leaves: &Prf,
+    suite: Suite,
+    job: &Job<'_>,
+) -> Result<Side, TableError> {
     hash_parts(&mut std::iter::once(Ok(file)), leaves, suite, job)
 }
 
@@ -65,7 +70,7 @@ pub fn hash(file: File, leaves: &Prf, suite: Suite, job: &Job<'_>) -> Result<Sid
 ///
 /// # Errors
 /// The first fault in the beginning of the table, with its place.
-pub fn kinds(
+pub(super) fn kinds(
     file: File,
     wanted: &dyn Fn(&str) -> bool,
     job: &Job<'_>,

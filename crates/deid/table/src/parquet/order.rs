@@ -14,7 +14,7 @@ use arrow_select::interleave::interleave_record_batch;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::order::Scratch;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_scratch::{SpillStore, Spool, Spooled};
 use parquet::basic::Compression;
 
@@ -240,7 +240,5 @@ fn rank(mark: &[u8]) -> u128 {
 }
 
 fn lost<E>(_: E) -> TableError {
-    TableError::new(Trouble::Parquet(
-        term("its records cannot be reordered", "无法重排记录").into(),
-    ))
+    TableError::new(Trouble::Parquet(phrase!("its records cannot be reordered", "无法重排记录")))
 }

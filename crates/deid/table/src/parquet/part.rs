@@ -16,7 +16,7 @@ use arrow_array::{ArrayRef, BinaryArray, BooleanArray, RecordBatch, StringArray}
 use arrow_schema::{DataType, Field};
 use arrow_select::filter::filter_record_batch;
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_errors::term;
+use medveil_errors::phrase;
 use parquet::basic::Compression;
 
 use super::file::{NumberedBatch, ParquetSink, ParquetSource, schema};
@@ -224,20 +224,18 @@ fn too_long(batch: &NumberedBatch, limit: usize) -> TableError {
 fn declared(row: u64) -> TableError {
     TableError::at_row(
         row,
-        Trouble::Parquet(
-            term("a column does not match its declared type", "某列与其声明的类型不符").into(),
-        ),
+        Trouble::Parquet(phrase!(
+            "a column does not match its declared type",
+            "某列与其声明的类型不符"
+        )),
     )
 }
 
 fn unrestorable() -> Trouble {
-    Trouble::Parquet(
-        term(
-            "a value does not round-trip through text, so the result could not be verified",
-            "某个值无法由其文本形式还原，处理结果将无法核验",
-        )
-        .into(),
-    )
+    Trouble::Parquet(phrase!(
+        "a value does not round-trip through text, so the result could not be verified",
+        "某个值无法由其文本形式还原，处理结果将无法核验",
+    ))
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use medveil_deid_core::merkle::{Builder, Hash, leaf};
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::pipeline;
 use medveil_deid_core::study::{Prf, Suite};
-use medveil_errors::term;
+use medveil_errors::phrase;
 
 use super::file::ParquetSource;
 use super::reader::ParquetReader;
@@ -90,7 +90,8 @@ pub(super) fn leaves(
 }
 
 pub(super) fn other_columns() -> TableError {
-    TableError::new(Trouble::Parquet(
-        term("its parts have different columns", "各分片的列不一致").into(),
-    ))
+    TableError::new(Trouble::Parquet(phrase!(
+        "its parts have different columns",
+        "各分片的列不一致"
+    )))
 }

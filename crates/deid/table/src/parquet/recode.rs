@@ -11,7 +11,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::search::Recoding;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use sha2::{Digest, Sha256};
 
 use super::file::{BatchReader, NumberedBatch, ParquetSink, ParquetSource, schema};
@@ -78,24 +78,8 @@ pub(super) fn survey(
     Ok((survey.finish(), watch.finish()))
 }
 
-/// Counts the distinct tuples of a Parquet file, and of its `population` if there is one. The
-/// population is a table with the same quasi-identifiers, of which the file is a part.
-///
-/// # Errors
-/// The first fault in source order, with its place. A value that its hierarchy does not have is a
-/// fault, too.
-pub fn count(
-    file: File,
-    population: Option<File>,
-    roles: &Roles,
-    job: &Job<'_>,
-) -> Result<Counted, TableError> {
-    let (surveyed, _) = roles.sought(|sought| survey(file, sought, job))?;
-    count_surveyed(&surveyed, population, roles, job)
-}
-
 /// Turns a survey into the tuples of `roles`, and counts the population.
-pub(super) fn count_surveyed(
+pub(super) fn count(
     survey: &Survey,
     population: Option<File>,
     roles: &Roles,
@@ -158,7 +142,7 @@ fn each_batch(
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
 /// must throw it away.
-pub fn recode(
+pub(super) fn recode(
     file: File,
     output: &mut (dyn Write + Send),
     roles: &Roles,
@@ -244,9 +228,10 @@ fn replace(
     RecordBatch::try_new(released.clone(), columns.collect()).map_err(|_| {
         TableError::at_row(
             batch.first + 1,
-            Trouble::Parquet(
-                term("a column does not match its declared type", "某列与其声明的类型不符").into(),
-            ),
+            Trouble::Parquet(phrase!(
+                "a column does not match its declared type",
+                "某列与其声明的类型不符"
+            )),
         )
     })
 }

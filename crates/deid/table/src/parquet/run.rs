@@ -28,9 +28,8 @@ use medveil_deid_core::merkle;
 use medveil_deid_core::merkle::{Builder, Hash, leaf};
 use medveil_deid_core::order::Order;
 use medveil_deid_core::pipeline::Width;
-use medveil_deid_core::plan::Plan;
-use medveil_deid_core::study::{Prf, Study};
-use medveil_errors::term;
+use medveil_deid_core::study::Prf;
+use medveil_errors::phrase;
 use sha2::{Digest as _, Sha256};
 
 pub(super) use super::description::receipt_format;
@@ -51,34 +50,18 @@ use crate::outcome::{Protection, TableOutcome};
 use crate::pass::BoundTable;
 use crate::reading::TableSpelling;
 use crate::release::{BlockExecutor, BlockFigures, UTILITY_ROWS};
-use crate::shared_facts::{TableContext, Terms};
+use crate::shared_facts::Terms;
 use crate::summary::TableSummary;
 use crate::survey::{SearchColumns, Survey, survey_release};
 use crate::transformed::TransformedBlock;
 use crate::watch::is_watched;
 use crate::{generalise, local};
 
-/// Makes the first pass over a Parquet file whose plan asks for a search, as for
-/// [CSV](crate::search_csv).
+/// Makes the first pass over a Parquet file whose plan asks for a search.
 ///
 /// # Errors
 /// The first fault in source order, with its place; a hierarchy that does not fit.
-pub fn search(
-    file: File,
-    plan: &Plan,
-    study: &Study,
-    keys: &FileKeys,
-    folder: Option<&Path>,
-    job: &Job<'_>,
-) -> Result<Option<Generalisation>, TableError> {
-    search_in(file, &Terms { plan, study, keys, beside: TableContext::default() }, folder, job)
-}
-
-/// Like [`search`], for a table of a run that knows facts from the other tables.
-///
-/// # Errors
-/// Those of [`search`].
-pub(super) fn search_in(
+pub(super) fn search(
     file: File,
     terms: &Terms<'_>,
     folder: Option<&Path>,
@@ -139,35 +122,15 @@ pub(super) fn look(
         return Ok(TableSummary::default());
     };
     let text = BatchText::of_readable(&batch, job.max_record)?;
-    Ok(binding.summary(&text, text.columns.len()))
+    Ok(TableSummary::new(&binding, &text))
 }
 
-/// De-identifies one Parquet file, and generalises it by the result of its [search]. A release that
-/// changes the order of its records is held in memory.
-/// [`TableFormat::deidentify`](crate::TableFormat::deidentify) bounds that memory.
+/// De-identifies one Parquet file, and generalises it by the result of its [search].
 ///
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
 /// must throw it away.
-pub fn deidentify(
-    file: File,
-    output: &mut (dyn Write + Send),
-    plan: &Plan,
-    study: &Study,
-    keys: &FileKeys,
-    protection: Protection<'_>,
-    job: &Job<'_>,
-) -> Result<TableOutcome, TableError> {
-    let terms = Terms { plan, study, keys, beside: TableContext::default() };
-    deidentify_in(file, output, &terms, protection, job)
-}
-
-/// Like [`deidentify`], for a table of a run. It knows facts from the other tables, and has
-/// temporary files for data that does not fit into memory.
-///
-/// # Errors
-/// Those of [`deidentify`].
-pub(super) fn deidentify_in(
+pub(super) fn deidentify(
     file: File,
     output: &mut (dyn Write + Send),
     terms: &Terms<'_>,
@@ -478,10 +441,10 @@ impl ParquetCodec<'_> {
         let mut records = RecordBatch::try_new(self.released.clone(), arrays).map_err(|_| {
             TableError::at_row(
                 batch.first + 1,
-                Trouble::Parquet(
-                    term("a column does not match its declared type", "某列与其声明的类型不符")
-                        .into(),
-                ),
+                Trouble::Parquet(phrase!(
+                    "a column does not match its declared type",
+                    "某列与其声明的类型不符"
+                )),
             )
         })?;
         if done.dropped.contains(&true) {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use arrow_array::{Array, RecordBatch};
 use arrow_schema::{SchemaRef, TimeUnit};
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_errors::{phrase, term};
+use medveil_errors::phrase;
 use medveil_scratch::Content;
 use parquet::arrow::ProjectionMask;
 use parquet::arrow::arrow_reader::{
@@ -50,7 +50,7 @@ impl StoredFile {
         let footer = load(&file, options())?.metadata().clone();
         let metadata = guard(
             || ArrowReaderMetadata::try_new(logical::with_raw_intervals(&footer)?, options()),
-            term("its footer is wrong", "文件尾无效"),
+            phrase!("its footer is wrong", "文件尾无效"),
         )?;
         StoredFile::new(file, footer, metadata)
     }
@@ -69,7 +69,7 @@ impl StoredFile {
                 let options = ArrowReaderOptions::new().with_schema(schema);
                 guard(
                     || ArrowReaderMetadata::try_new(metadata.metadata().clone(), options),
-                    term("its timestamps cannot be read", "无法读取时间戳"),
+                    phrase!("its timestamps cannot be read", "无法读取时间戳"),
                 )
             };
             let in_micros = retyped(TimeUnit::Microsecond)?;
@@ -82,7 +82,7 @@ impl StoredFile {
             let count = u64::try_from(group.num_rows()).ok();
             rows = count
                 .and_then(|count| rows.checked_add(count))
-                .ok_or_else(|| damaged(term("its footer is wrong", "文件尾无效")))?;
+                .ok_or_else(|| damaged(phrase!("its footer is wrong", "文件尾无效")))?;
             for (c, column) in group.columns().iter().enumerate() {
                 match supported(column.compression()) {
                     Ok(codec) if (i, c) == (0, 0) => compression = codec,
@@ -161,7 +161,7 @@ impl StoredFile {
             let builder = builder.with_projection(mask).with_batch_size(batch);
             if rows < self.rows { builder.with_limit(rows as usize) } else { builder }.build()
         };
-        let damage = term(
+        let damage = phrase!(
             "its columns cannot be read; the file is damaged or uses a feature that is not \
              supported",
             "无法读取各列；文件已损坏，或使用了不支持的特性",
@@ -177,7 +177,7 @@ fn load(file: &Content, options: ArrowReaderOptions) -> Result<ArrowReaderMetada
     let file = Chunks(file.try_clone()?);
     guard(
         || ArrowReaderMetadata::load(&file, options),
-        term(
+        phrase!(
             "its footer cannot be read; the file is truncated, damaged or not Parquet",
             "无法读取文件尾；文件不完整、已损坏或不是 Parquet 文件",
         ),
@@ -190,7 +190,7 @@ fn guarded<E: Into<ParquetError>>(
 ) -> BatchSource {
     let mut done = 0;
     Box::new(move || {
-        let damage = term(
+        let damage = phrase!(
             "its data cannot be decoded from here on; the file is truncated or damaged",
             "从此处起无法解码；文件不完整或已损坏",
         );
@@ -208,8 +208,8 @@ fn in_range(mut micros: BatchSource, mut seconds: BatchSource, places: Vec<usize
         let Some(records) = micros()? else { return Ok(None) };
         let columns: Vec<&dyn Array> = places.iter().map(|at| &**records.column(*at)).collect();
         if let Some(row) = seconds()?.and_then(|seconds| int96::overflow(&columns, &seconds)) {
-            let fault = term("a timestamp (INT96) is out of range", "时间戳（INT96）超出范围");
-            return Err(TableError::at_row(done + row as u64 + 1, Trouble::Parquet(fault.into())));
+            let fault = phrase!("a timestamp (INT96) is out of range", "时间戳（INT96）超出范围");
+            return Err(TableError::at_row(done + row as u64 + 1, Trouble::Parquet(fault)));
         }
         done += records.num_rows() as u64;
         Ok(Some(records))

@@ -8,7 +8,7 @@ use medveil_risk::{Arrival, Attendance, ClassShares, CumulativeRisk};
 use super::{FrozenLabels, Roll, Spellings};
 use crate::fingerprints::patient_key;
 
-/// The part of a register that rules 6 have added.
+/// The part of a register that outlasts each delivery. It is empty if a stored register lacks it.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 pub struct StudyMemory {
     /// Everybody who was ever delivered, with the number of deliveries before their first.

@@ -22,7 +22,8 @@ pub struct Shown {
     ages: BTreeSet<usize>,
     /// Whether the release has labels that could not be read.
     pub lacks_labels: bool,
-    /// Whether its newcomers may have joined earlier classes, and its patients may age.
+    /// Whether its newcomers may have joined earlier classes, and its patients may age. That is
+    /// false of stored releases with class means, whose labels are adopted as they stand.
     pub joins_classes: bool,
 }
 

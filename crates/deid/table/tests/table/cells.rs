@@ -1,8 +1,6 @@
 //! Tests that typing habits and spreadsheet artefacts don't let an identifier through, split one
 //! patient into two, or hide a refusal.
 
-use std::fs::File;
-use std::io::{Seek as _, Write as _};
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
@@ -11,9 +9,10 @@ use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_table::csv::write_field;
 use medveil_table::{
-    Csv, Dialect, FileKeys, Hidden, Hints, Job, Protection, Sought, TableError, TableFormat,
-    TableOutcome, assess_csv, deidentify_csv, kinds_csv, search_csv,
+    Attributes, Csv, Dialect, Hidden, Hints, Job, Sought, TableError, TableFormat, TableOutcome,
 };
+
+use crate::one_table::{file, release};
 
 fn with_job<T>(run: impl FnOnce(&Job<'_>) -> T) -> T {
     run(&Job {
@@ -28,19 +27,7 @@ fn with_job<T>(run: impl FnOnce(&Job<'_>) -> T) -> T {
 
 fn deid(csv: &str, plan: &Plan) -> (String, TableOutcome) {
     let study = Study::new(&MasterKey::from_bytes([3; 32]), "s", Suite::International, None);
-    let keys = FileKeys {
-        input_leaves: study.prf(&["in"]),
-        output_leaves: study.prf(&["out"]),
-        noise: study.noise("file"),
-        kinds: None,
-    };
-    let mut out = Vec::new();
-    let outcome = with_job(|job| {
-        let generalisation = search_csv(csv.as_bytes(), plan, &study, &keys, None, job).unwrap();
-        let protection = Protection { generalisation, ties: None };
-        deidentify_csv(csv.as_bytes(), None, &mut out, plan, &study, &keys, protection, job)
-            .unwrap()
-    });
+    let (out, outcome) = with_job(|job| release(&Csv, csv, plan, &study, job)).unwrap();
     (String::from_utf8(out).unwrap(), outcome)
 }
 
@@ -64,17 +51,10 @@ fn column(csv: &str, n: usize) -> Vec<&str> {
     csv.lines().skip(1).map(|line| line.split(',').nth(n).unwrap()).collect()
 }
 
-fn file(csv: &str) -> File {
-    let mut file = tempfile::tempfile().unwrap();
-    file.write_all(csv.as_bytes()).unwrap();
-    file.rewind().unwrap();
-    file
-}
-
 fn kind(name: &str, cells: &[&str]) -> Option<Kind> {
     let csv =
         format!("{name},x\n{}", cells.iter().map(|cell| format!("{cell},1\n")).collect::<String>());
-    with_job(|job| kinds_csv(csv.as_bytes(), &|_| true, job)).unwrap().remove(0).kind
+    with_job(|job| Csv.kinds(file(csv), &|_| true, job)).unwrap().remove(0).kind
 }
 
 #[test]
@@ -113,9 +93,12 @@ fn one_diagnosis_in_many_spellings_is_one_value() {
     let smallest = |cells: [&str; 4]| {
         let csv =
             format!("sex,dx\n1,{}\n1,{}\n1,{}\n1,{}\n", cells[0], cells[1], cells[2], cells[3]);
-        let names = ["sex".to_owned()];
-        let found =
-            with_job(|job| assess_csv(csv.as_bytes(), &names, &["dx".to_owned()], job)).unwrap();
+        let attributes = Attributes {
+            quasi_identifiers: &["sex".to_owned()],
+            sensitive: &["dx".to_owned()],
+            subject: None,
+        };
+        let (_, found) = with_job(|job| Csv.measure(file(&csv), &attributes, job)).unwrap();
         let searched = deid(&csv, &plan(&privacy("entropy-l=1.5"), &[])).1.search.unwrap();
         (found.after.unwrap().distinct_l[0].min, searched.found().is_some())
     };

@@ -4,12 +4,16 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use arrow_array::{ArrayRef, StringArray};
+use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::identity::Precedent;
+use medveil_deid_core::merkle::Hash;
 use medveil_table::{
     Answers, Cluster, Job, Parquet, ParquetTable, Partition, Protection, Round, Spread,
     TableContext, TableError, TableFormat, Terms,
 };
 
-use crate::parquet::{file, keys, parquet, plan, rule, study, with_job};
+use crate::one_table::{file, keys};
+use crate::parquet::{parquet, plan, rule, study, with_job};
 
 /// Two partitions of 50 records, and their released files.
 #[derive(Debug, Default)]
@@ -24,7 +28,7 @@ impl Cluster for Halves {
         for (written, first) in self.0.lock().unwrap().iter_mut().zip([0_u64, 50]) {
             let is_check = matches!(round, Round::Check);
             let input = if is_check { written.clone() } else { patients(first..first + 50) };
-            let answer = with_terms(|terms, job| {
+            let answer = with_terms(Precedent::default(), |terms, job| {
                 let partition =
                     Partition { file: file(&input), first, total: 100, terms: Some(*terms) };
                 partition.serve(command, &mut *written, &mut Vec::new(), job)
@@ -36,27 +40,41 @@ impl Cluster for Halves {
 }
 
 fn patients(numbers: Range<u64>) -> Vec<u8> {
-    let ids = StringArray::from_iter_values(numbers.map(|number| format!("P{number:06}")));
-    parquet(vec![("patient_id", Arc::new(ids) as ArrayRef)])
+    let ids = StringArray::from_iter_values(numbers.clone().map(|number| format!("P{number:06}")));
+    let results = StringArray::from_iter_values(numbers.map(|number| (100 + number).to_string()));
+    parquet(vec![("patient_id", Arc::new(ids) as ArrayRef), ("glucose", Arc::new(results))])
 }
 
-fn with_terms<T>(run: impl FnOnce(&Terms<'_>, &Job<'_>) -> T) -> T {
-    let plan = plan("order = \"source\"", &rule("patient_id", "\"pseudonymize\""));
-    let study = study();
+fn with_terms<T>(precedent: Precedent, run: impl FnOnce(&Terms<'_>, &Job<'_>) -> T) -> T {
+    let noise = "{ laplace = { epsilon = 20.0, lower = 0.0, upper = 1000.0 } }";
+    let rules = rule("patient_id", "\"pseudonymize\"") + &rule("glucose", noise);
+    let plan = plan("order = \"source\"", &rules);
+    let study = study().following(precedent);
     let terms =
         Terms { plan: &plan, study: &study, keys: &keys(&study), beside: TableContext::default() };
     with_job(1, 64 << 20, |job| run(&terms, job))
 }
 
+/// The roots of input and output, and the assessment. Only the driver is told the precedent.
+fn release(format: &dyn TableFormat, precedent: Precedent) -> (Hash, Hash, Assessment) {
+    let table = ParquetTable::of_file(file(patients(0..100))).unwrap();
+    let (input, mut output) = (table.open().unwrap(), Vec::<u8>::new());
+    let outcome = with_terms(precedent, |terms, job| {
+        format.deidentify(input, 0, &mut output, terms, Protection::default(), job).unwrap()
+    });
+    (outcome.input.root, outcome.output.root, outcome.assessment)
+}
+
 #[test]
 fn a_cluster_without_an_exchange_gives_the_roots_of_one_file() {
-    let table = ParquetTable::of_file(file(&patients(0..100))).unwrap();
-    let release = |format: &dyn TableFormat| {
-        let (input, mut output) = (table.open().unwrap(), Vec::<u8>::new());
-        let outcome = with_terms(|terms, job| {
-            format.deidentify(input, 0, &mut output, terms, Protection::default(), job).unwrap()
-        });
-        (outcome.input.root, outcome.output.root, outcome.assessment)
-    };
-    assert_eq!(release(&Spread(Arc::new(Halves::default()))), release(&Parquet));
+    let cluster = Spread(Arc::new(Halves::default()));
+    assert_eq!(release(&cluster, Precedent::default()), release(&Parquet, Precedent::default()));
+}
+
+#[test]
+fn a_study_keeps_its_noise_on_a_cluster() {
+    let by_header = Precedent { noise_by_header: true, ..Precedent::default() };
+    let (_, root, _) = release(&Spread(Arc::new(Halves::default())), by_header);
+    assert_eq!(root, release(&Parquet, by_header).1);
+    assert_ne!(root, release(&Parquet, Precedent::default()).1);
 }

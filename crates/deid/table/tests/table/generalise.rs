@@ -2,8 +2,6 @@
 //! threads or memory. An error names the requirement that can't be satisfied.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{Seek, Write};
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -14,13 +12,12 @@ use medveil_deid_core::assess::{Breach, check};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::search::SearchResult;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{
-    FileKeys, Hints, Job, Protection, TableError, TableOutcome, Trouble, deidentify_csv,
-    deidentify_parquet, search_csv, search_parquet,
-};
+use medveil_table::{Csv, Hints, Job, Parquet, TableError, TableOutcome, Trouble};
 use parquet::arrow::ArrowWriter;
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use proptest::prelude::*;
+
+use crate::one_table::{file, release};
 
 const HEAD: &str =
     "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\nunmatched = \"keep\"\n";
@@ -31,15 +28,6 @@ fn plan(privacy: &str) -> Plan {
 
 fn study() -> Study {
     Study::new(&MasterKey::from_bytes([3; 32]), "s", Suite::International, None)
-}
-
-fn keys(study: &Study) -> FileKeys {
-    FileKeys {
-        input_leaves: study.prf(&["in"]),
-        output_leaves: study.prf(&["out"]),
-        noise: study.noise("file"),
-        kinds: None,
-    }
 }
 
 fn with_job<T>(threads: usize, memory: usize, run: impl FnOnce(&Job<'_>) -> T) -> T {
@@ -54,13 +42,7 @@ fn with_job<T>(threads: usize, memory: usize, run: impl FnOnce(&Job<'_>) -> T) -
 }
 
 fn deid_in(csv: &str, plan: &Plan, threads: usize) -> Result<(String, TableOutcome), TableError> {
-    let (study, mut out) = (study(), Vec::new());
-    let outcome = with_job(threads, 1 << 20, |job| {
-        let keys = keys(&study);
-        let generalisation = search_csv(csv.as_bytes(), plan, &study, &keys, None, job)?;
-        let protection = Protection { generalisation, ties: None };
-        deidentify_csv(csv.as_bytes(), None, &mut out, plan, &study, &keys, protection, job)
-    })?;
+    let (out, outcome) = with_job(threads, 1 << 20, |job| release(&Csv, csv, plan, &study(), job))?;
     Ok((String::from_utf8(out).unwrap(), outcome))
 }
 
@@ -276,7 +258,7 @@ fn a_model_that_needs_a_population_is_refused_and_not_passed_over() {
     let found = breaches(&outcome, &plan);
     assert_eq!(found[0], Breach::Unmeasured { model: "k-map=2".into() });
     assert!(
-        matches!(&found[1], Breach::NotSearched { reason } if reason.contains("population")),
+        matches!(&found[1], Breach::NotSearched { reason } if reason.en.contains("population")),
         "{found:?}"
     );
 }
@@ -323,13 +305,6 @@ fn plans_with_models_that_do_not_exist_are_refused_when_they_are_read() {
     );
 }
 
-fn file(bytes: &[u8]) -> File {
-    let mut file = tempfile::tempfile().unwrap();
-    file.write_all(bytes).unwrap();
-    file.rewind().unwrap();
-    file
-}
-
 #[test]
 fn parquet_is_generalised_to_the_same_levels_and_becomes_text_only_where_it_must() {
     let ages: Vec<i32> = (0..200).map(|i| 20 + i % 50).collect();
@@ -352,13 +327,8 @@ fn parquet_is_generalised_to_the_same_levels_and_becomes_text_only_where_it_must
          = {{ widths = [5, 10] }} }}\n"
     ));
     let (from_csv, expected) = deid(&csv, &plan);
-    let (study, mut out) = (study(), Vec::new());
-    let outcome = with_job(2, 1 << 24, |job| {
-        let keys = keys(&study);
-        let generalisation = search_parquet(file(&bytes), &plan, &study, &keys, None, job).unwrap();
-        let protection = Protection { generalisation, ties: None };
-        deidentify_parquet(file(&bytes), &mut out, &plan, &study, &keys, protection, job).unwrap()
-    });
+    let (out, outcome) =
+        with_job(2, 1 << 24, |job| release(&Parquet, bytes, &plan, &study(), job)).unwrap();
     assert_eq!(outcome.search, expected.search);
     assert!(outcome.search.as_ref().and_then(SearchResult::found).unwrap().columns[0].level > 0);
     let reader = ParquetRecordBatchReaderBuilder::try_new(file(&out)).unwrap().build().unwrap();

@@ -8,6 +8,7 @@ mod cluster;
 mod generalise;
 mod hierarchy_files;
 mod neighbours;
+mod one_table;
 mod parquet;
 mod patients;
 mod population_uniqueness;

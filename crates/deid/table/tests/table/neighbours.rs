@@ -6,7 +6,9 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{FileKeys, Hints, Job, Protection, deidentify_csv};
+use medveil_table::{Csv, Hints, Job};
+
+use crate::one_table::release;
 
 const PLAN: &str = r#"
 [plan]
@@ -35,12 +37,6 @@ action = { laplace = { epsilon = 20.0, lower = 0.0, upper = 1000000.0 } }
 /// The released records, and the counts of each column.
 fn deidentify(records: &[&str]) -> (Vec<String>, String) {
     let study = Study::new(&MasterKey::from_bytes([3; 32]), "s", Suite::International, None);
-    let keys = FileKeys {
-        input_leaves: study.prf(&["in"]),
-        output_leaves: study.prf(&["out"]),
-        noise: study.noise("file"),
-        kinds: None,
-    };
     let job = Job {
         threads: NonZeroUsize::MIN,
         memory: 1 << 20,
@@ -51,18 +47,7 @@ fn deidentify(records: &[&str]) -> (Vec<String>, String) {
     };
     let plan = Plan::from_toml(PLAN).unwrap();
     let text = format!("patient,seen,age,code,glucose\n{}\n", records.join("\n"));
-    let mut out = Vec::new();
-    let outcome = deidentify_csv(
-        text.as_bytes(),
-        None,
-        &mut out,
-        &plan,
-        &study,
-        &keys,
-        Protection::default(),
-        &job,
-    )
-    .unwrap();
+    let (out, outcome) = release(&Csv, text, &plan, &study, &job).unwrap();
     let counts: Vec<_> = outcome.columns.iter().map(|(_, counts)| *counts).collect();
     let out = String::from_utf8(out).unwrap();
     (out.lines().skip(1).map(str::to_owned).collect(), format!("{counts:?}"))

@@ -1,8 +1,6 @@
 //! Tests runs that read and write Parquet: the released values, their digests in the receipt, and
 //! the error messages.
 
-use std::fs::File;
-use std::io::{Seek, Write};
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -17,14 +15,15 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_table::{
-    FileKeys, Hints, Job, Protection, TableError, TableOutcome, Trouble, deidentify_csv,
-    deidentify_parquet, hash_parquet, scan_parquet,
+    Csv, Hints, Job, Parquet, TableError, TableFormat, TableOutcome, Trouble, Written,
 };
 use parquet::arrow::ArrowWriter;
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use parquet::basic::Compression;
 use parquet::file::metadata::KeyValue;
 use parquet::file::properties::WriterProperties;
+
+use crate::one_table::{file, keys, release};
 
 type Columns = Vec<(&'static str, ArrayRef)>;
 
@@ -49,13 +48,6 @@ fn written(records: &RecordBatch, properties: WriterProperties) -> Vec<u8> {
 
 pub(super) fn parquet(columns: Columns) -> Vec<u8> {
     written(&batch(columns), properties())
-}
-
-pub(super) fn file(bytes: &[u8]) -> File {
-    let mut file = tempfile::tempfile().unwrap();
-    file.write_all(bytes).unwrap();
-    file.rewind().unwrap();
-    file
 }
 
 fn read(bytes: &[u8]) -> RecordBatch {
@@ -89,15 +81,6 @@ pub(super) fn study() -> Study {
     Study::new(&MasterKey::from_bytes([3; 32]), "s", Suite::International, None)
 }
 
-pub(super) fn keys(study: &Study) -> FileKeys {
-    FileKeys {
-        input_leaves: study.prf(&["in"]),
-        output_leaves: study.prf(&["out"]),
-        noise: study.noise("file"),
-        kinds: None,
-    }
-}
-
 pub(super) fn with_job<T>(threads: usize, memory: usize, run: impl FnOnce(&Job<'_>) -> T) -> T {
     run(&Job {
         threads: NonZeroUsize::new(threads).unwrap(),
@@ -115,19 +98,7 @@ fn deid_in(
     threads: usize,
     memory: usize,
 ) -> Result<(Vec<u8>, TableOutcome), TableError> {
-    let (study, mut out) = (study(), Vec::new());
-    let outcome = with_job(threads, memory, |job| {
-        deidentify_parquet(
-            file(bytes),
-            &mut out,
-            plan,
-            &study,
-            &keys(&study),
-            Protection::default(),
-            job,
-        )
-    })?;
-    Ok((out, outcome))
+    with_job(threads, memory, |job| release(&Parquet, bytes, plan, &study(), job))
 }
 
 fn deid(bytes: &[u8], plan: &Plan) -> Result<(Vec<u8>, TableOutcome), TableError> {
@@ -331,20 +302,8 @@ fn a_parquet_table_and_its_csv_twin_become_the_same_table() {
         };
         csv += &(all.iter().map(cell).collect::<Vec<_>>().join(",") + "\n");
     }
-    let (study, mut out) = (study(), Vec::new());
-    let from_csv = with_job(2, 1 << 26, |job| {
-        deidentify_csv(
-            csv.as_bytes(),
-            None,
-            &mut out,
-            &visits_plan(),
-            &study,
-            &keys(&study),
-            Protection::default(),
-            job,
-        )
-    })
-    .unwrap();
+    let (out, from_csv) =
+        with_job(2, 1 << 26, |job| release(&Csv, csv, &visits_plan(), &study(), job)).unwrap();
     let (output, from_parquet) = deid(&parquet(columns), &visits_plan()).unwrap();
 
     let after = read(&output);
@@ -376,7 +335,10 @@ fn both_roots_are_those_of_the_files_as_anybody_reads_them() {
     let (output, outcome) = deid(&input, &visits_plan()).unwrap();
     let keys = keys(&study);
     let hash = |bytes: &[u8], key| {
-        with_job(2, 1 << 26, |job| hash_parquet(file(bytes), key, study.suite(), job))
+        with_job(2, 1 << 26, |job| {
+            Parquet.hash(file(bytes), Written::Source("parquet"), key, study.suite(), job)
+        })
+        .map(Option::unwrap)
     };
     assert_eq!(hash(&input, &keys.input_leaves).unwrap(), outcome.input);
     assert_eq!(hash(&output, &keys.output_leaves).unwrap(), outcome.output);
@@ -650,7 +612,7 @@ fn a_damaged_file_is_refused_or_read_but_never_ends_the_program() {
 #[test]
 fn a_scan_finds_the_same_kinds_by_the_values() {
     let (format, findings) = with_job(2, 1 << 26, |job| {
-        scan_parquet(file(&parquet(visits(9000))), Options::default(), job)
+        Parquet.scan(file(&parquet(visits(9000))), Options::default(), job)
     })
     .unwrap();
     assert_eq!(format, "parquet (snappy)");

@@ -5,18 +5,14 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::plan::{RecordOrder, builtin};
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{FileKeys, Hints, Job, Protection, deidentify_csv};
+use medveil_table::{Csv, Hints, Job};
+
+use crate::one_table;
 
 /// The table that the plan releases in a run of this year.
 fn release(year: u64, csv: &str) -> Vec<Vec<String>> {
     let study = Study::new(&MasterKey::from_bytes([5; 32]), "s", Suite::International, None);
     let study = study.in_year_of((year - 1970) * 365 * 86_400 + 60 * 86_400);
-    let keys = FileKeys {
-        input_leaves: study.prf(&["in"]),
-        output_leaves: study.prf(&["out"]),
-        noise: study.noise("t.csv"),
-        kinds: None,
-    };
     let job = Job {
         threads: NonZeroUsize::MIN,
         memory: 64 << 20,
@@ -28,18 +24,7 @@ fn release(year: u64, csv: &str) -> Vec<Vec<String>> {
     let mut plan = builtin::find("hipaa-safe-harbor").unwrap().plan();
     // The tests find records by their places, so the order must stay.
     plan.head.order = Some(RecordOrder::Source);
-    let mut out = Vec::new();
-    deidentify_csv(
-        csv.as_bytes(),
-        None,
-        &mut out,
-        &plan,
-        &study,
-        &keys,
-        Protection::default(),
-        &job,
-    )
-    .unwrap();
+    let (out, _) = one_table::release(&Csv, csv, &plan, &study, &job).unwrap();
     let text = String::from_utf8(out).unwrap();
     text.lines().map(|line| line.split(',').map(str::to_owned).collect()).collect()
 }

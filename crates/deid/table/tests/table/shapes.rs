@@ -7,7 +7,9 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{FileKeys, Hints, Job, Protection, TableOutcome, deidentify_csv};
+use medveil_table::{Csv, Hints, Job, TableOutcome};
+
+use crate::one_table;
 
 const HEAD: &str = "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\nsubject = \
     \"patient_id\"\ninvalid = \"redact\"\n";
@@ -30,12 +32,6 @@ fn release_by(
     dates: Order,
 ) -> Result<(String, TableOutcome), String> {
     let study = Study::new(&MasterKey::from_bytes([3; 32]), "s", Suite::International, None);
-    let keys = FileKeys {
-        input_leaves: study.prf(&["in"]),
-        output_leaves: study.prf(&["out"]),
-        noise: study.noise("file"),
-        kinds: None,
-    };
     let plan =
         Plan::from_toml(&format!("{HEAD}{head}{}{rules}", rule("patient_id", "\"pseudonymize\"")))
             .unwrap();
@@ -49,19 +45,9 @@ fn release_by(
             cancelled: &AtomicBool::new(false),
             progress: &|_| {},
         };
-        let mut out = Vec::new();
-        let done = deidentify_csv(
-            text.as_bytes(),
-            None,
-            &mut out,
-            &plan,
-            &study,
-            &keys,
-            Protection::default(),
-            &job,
-        )
-        .map(|outcome| (String::from_utf8(out).unwrap(), outcome))
-        .map_err(|error| error.to_string());
+        let done = one_table::release(&Csv, text, &plan, &study, &job)
+            .map(|(out, outcome)| (String::from_utf8(out).unwrap(), outcome))
+            .map_err(|error| error.to_string());
         if let Some(first) = &found {
             let bytes = |done: &Result<(String, TableOutcome), String>| {
                 done.as_ref().map(|(out, _)| out.clone()).map_err(Clone::clone)
@@ -137,7 +123,7 @@ fn what_says_that_nothing_is_known_is_no_faulty_value() {
         let (out, outcome) = release(&text, &rule(column_name, action), Order::Undeclared).unwrap();
         assert!(out.lines().skip(2).all(|line| line.ends_with(',')), "{out}");
         let counts = outcome.columns[1].1;
-        assert_eq!((counts.removed, counts.invalid), (4, 1));
+        assert_eq!((counts.empty, counts.removed, counts.invalid), (4, 0, 1));
     }
 }
 

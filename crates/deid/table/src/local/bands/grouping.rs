@@ -46,10 +46,6 @@ impl Grouper<'_> {
         partitioner: &Partitioner<'_>,
     ) -> Grouping {
         let problem = self.problem;
-        if !problem.settings.keeps_values_true {
-            let classes = self.classes(partitioner, &strata);
-            return Grouping { classes, ..Grouping::default() };
-        }
         let least = problem.relaxed(self.requirement);
         let least = least.as_ref().unwrap_or(self.requirement);
         let leading = self.leading_units();

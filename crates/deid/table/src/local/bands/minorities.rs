@@ -15,10 +15,7 @@ pub(in crate::local) fn majority(
     settings: &RecodingSettings<'_>,
 ) -> Option<String> {
     let is_ethnicity = columns[0].kind() == Some(Kind::Ethnicity);
-    if !settings.keeps_values_true
-        || !is_ethnicity
-        || columns.iter().any(|own| own.filler.is_some())
-    {
+    if !is_ethnicity || columns.iter().any(|own| own.filler.is_some()) {
         return None;
     }
     let mut counts = BTreeMap::<&str, usize>::new();

@@ -2,7 +2,7 @@
 //!
 //! Each age or birth accepts only a range of labels. Classes are formed so that the ranges of
 //! their members overlap, and a class in which they do not shows no value. The same ranges tell
-//! whether a class of an earlier delivery covers a newcomer. Rules before 6 use none of this.
+//! whether a class of an earlier delivery covers a newcomer.
 //!
 //! | module | job |
 //! |---|---|

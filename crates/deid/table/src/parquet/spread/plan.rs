@@ -9,6 +9,7 @@ use medveil_deid_core::as_json;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_risk::{Guide, Linker};
@@ -37,6 +38,8 @@ use crate::{column_kinds, generalise, linking, local};
 pub(super) struct PlanCommand {
     #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
     kinds: Vec<(String, Option<Kind>)>,
+    #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
+    precedent: Precedent,
     schema: String,
     index: SharedIndex,
     facts: PortableFacts,
@@ -86,6 +89,7 @@ impl ClusterPass {
         let is_measured = matches!(self, ClusterPass::Rehearse(_) | ClusterPass::Release(_));
         let command = PlanCommand {
             kinds: findings.into_iter().map(|finding| (finding.name, finding.kind)).collect(),
+            precedent: terms.study.precedent(),
             schema: extract.schema().to_toml(),
             index: extract.index().to_shared(),
             facts: terms.beside.alike.map(SharedFacts::facts).unwrap_or_default(),
@@ -176,7 +180,7 @@ impl PlanCommand {
             kinds: Some(Arc::new(self.kinds.into_iter().collect())),
         };
         let extract = Extract::fixed(schema::parse(&self.schema)?).with_index(index);
-        let study = &study.clone().with_extract(extract.limited_by(plan));
+        let study = &study.clone().following(self.precedent).with_extract(extract.limited_by(plan));
         let (grain, counted, first) = (self.grain, self.counted, task.first);
         let beside = TableContext {
             file,
@@ -282,7 +286,7 @@ pub(super) fn recode_locally(
     }
     let plan = (plan, task.executor()?.folder());
     let categories = tightening.categories_to_compare(&observed)?;
-    let mut recoding = LocalRecoding::of_plan(observed, plan, study, tightening, task.job)?;
+    let mut recoding = LocalRecoding::new(observed, plan, study, tightening, task.job)?;
     recoding.categories = categories;
     for (file, sizes) in tables {
         let Some(found) = recoding.get_mut(file) else { continue };

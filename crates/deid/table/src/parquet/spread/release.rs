@@ -206,10 +206,8 @@ impl ReleaseCommand {
         let (binding, _) = self.bind(head, terms, job)?;
         let (leaves, suite) = (&terms.keys.input_leaves, terms.study.suite());
         let mut input = TreeAssembler::new(&header(head.schema()), records, leaves, suite);
-        let (mut assessor, mut sums) = (
-            Assessor::new(spec(&binding, records)).under(binding.rules),
-            ReleaseSums::new(&binding),
-        );
+        let (mut assessor, mut sums) =
+            (Assessor::new(spec(&binding, records)), ReleaseSums::new(&binding));
         let mut contributions = RecordCounter::new();
         parts(&mut |share| {
             let share: PartitionResult = decode(share)?;

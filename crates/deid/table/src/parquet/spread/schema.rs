@@ -40,7 +40,6 @@ pub(super) struct ShardedTable {
     shards: usize,
     finds_implied_ages: bool,
     collects_records: bool,
-    has_survey: bool,
 }
 
 impl Spread {
@@ -74,7 +73,6 @@ impl Spread {
     ) -> Result<(), TableError> {
         let (shards, finds_implied_ages) = (self.shards(), indexer.finds_implied_ages());
         let collects_records = indexer.identifiers().records.is_some();
-        let has_survey = indexer.has_survey();
         let file = || table.file.clone();
         let target = || ShardedTable {
             schema: schema.to_toml(),
@@ -82,7 +80,6 @@ impl Spread {
             shards,
             finds_implied_ages,
             collects_records,
-            has_survey,
         };
         if table.through.is_some() {
             self.send(&step(READ, SchemaCommand::Links(target()))?)?;
@@ -207,7 +204,7 @@ impl ShardedTable {
         let table = schema.table(&self.file).ok_or_else(incomplete)?;
         let mut indexer = Indexer::new(&schema)
             .with_implied_ages(self.finds_implied_ages)
-            .with_survey(&schema, self.has_survey)
+            .with_survey(&schema)
             .with_records(self.collects_records);
         task.each(MessageTopic::EarlyOwners(&self.file), |owners| indexer.add_owners(owners))?;
         variables(task, table, AgeReading::Exact, &mut |block| indexer.add(table, kept, block))?;

@@ -77,7 +77,7 @@ pub(super) fn recode(
     }
     let (shard, plan) = (task.executor()?.task(), (plan, task.executor()?.folder()));
     let categories = tightening.categories_to_compare(&observed)?;
-    let mut recoding = LocalRecoding::of_plan(observed, plan, study, tightening, task.job)?;
+    let mut recoding = LocalRecoding::new(observed, plan, study, tightening, task.job)?;
     recoding.categories = categories;
     for (file, origins) in files.iter().zip(origins) {
         let Some(found) = recoding.get_mut(file) else { continue };
