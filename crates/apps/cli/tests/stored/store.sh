@@ -7,7 +7,7 @@
 # third block's digest, which the test of the network needs. It uses the ports 19871 and 19872.
 set -euo pipefail
 program=$(realpath "$1") commit=$2 study_plan=$3 suite=${4-}
-apps=$(realpath "${BASH_SOURCE[0]%/*}/../../apps")
+apps=$(realpath "${BASH_SOURCE[0]%/*}/../../..")
 scratch=$(mktemp -d)
 trap 'jobs -p | xargs -r kill; rm -rf "$scratch"' EXIT
 cd "$scratch"

@@ -1,15 +1,13 @@
-//! What released programs stored still opens. The archives in `tests/stored` were written by the
-//! commits in their names, from synthetic data and with keys that serve nothing else.
+//! The archives of `store.sh`: a node with one dataset, which was killed.
 
-use super::Home;
-#[cfg(feature = "node")]
-use super::network::Network;
+use super::archive::unpack;
+use super::start_stored;
+use crate::Home;
 
-#[cfg(feature = "node")]
 #[test]
 fn a_receipt_of_parquet_has_the_registered_root() {
     let home = Home::new();
-    home.unpack("steward", "releases-52e9655f");
+    unpack(&home, "steward", "releases-52e9655f.tar.gz");
     let root = |out: &str| {
         let receipt = home.text(&format!("{out}/receipt.json"));
         serde_json::from_str::<serde_json::Value>(&receipt).unwrap()["input_root"].clone()
@@ -31,7 +29,6 @@ fn a_receipt_of_parquet_has_the_registered_root() {
     home.ok(&["verify", "before/receipt.json", "--raw", "raw/labs.parquet", "--key", "k.key"]);
 }
 
-#[cfg(feature = "node")]
 #[test]
 fn a_stored_network_keeps_its_records_and_goes_on() {
     continue_network("network-ac77c8d", "b189a16c0d4cba2c");
@@ -42,19 +39,8 @@ fn a_stored_network_keeps_its_records_and_goes_on() {
 }
 
 /// `third_block` is the start of the digest that the earlier program gave for that block.
-#[cfg(feature = "node")]
 fn continue_network(archive: &str, third_block: &str) {
-    let mut network = Network::new(1);
-    let settings = |network: &Network| network.home.text("network/hospital-1/node.toml");
-    let fresh: toml::Table = settings(&network).parse().unwrap();
-    std::fs::remove_dir_all(network.home.path("network")).unwrap();
-    network.home.unpack("cli", archive);
-    let stored: toml::Table = settings(&network).parse().unwrap();
-    for name in ["listen", "http"] {
-        let [was, is] = [&stored, &fresh].map(|settings| settings[name].as_str().unwrap());
-        network.edit(0, "node.toml", was, is);
-    }
-    network.start(0);
+    let network = start_stored(&format!("{archive}.tar.gz"));
     network.reach(0, 20);
     let block = network.get(0, "/api/v1/blocks/3").unwrap();
     assert!(block["digest"].as_str().unwrap().starts_with(third_block), "{archive}");

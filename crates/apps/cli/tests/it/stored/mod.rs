@@ -1,0 +1,33 @@
+//! What released programs stored still opens. The archives in `tests/stored` were written by the
+//! commits in their names, from synthetic data and with keys that serve nothing else. The scripts
+//! beside them say what each one holds.
+#![cfg(feature = "node")]
+
+#[path = "../../../../steward/tests/steward/stored/archive.rs"]
+mod archive;
+mod consortia;
+#[path = "../../../../steward/tests/steward/stored/delivery.rs"]
+#[allow(dead_code, reason = "the steward's tests use the rest")]
+mod delivery;
+mod networks;
+
+use crate::network::Network;
+
+/// Starts the only node of a stored network, on free ports.
+fn start_stored(file: &str) -> Network {
+    let mut network = Network::new(1);
+    let fresh = settings(&network);
+    std::fs::remove_dir_all(network.home.path("network")).unwrap();
+    archive::unpack(&network.home, "cli", file);
+    let stored = settings(&network);
+    for name in ["listen", "http"] {
+        let [was, is] = [&stored, &fresh].map(|settings| settings[name].as_str().unwrap());
+        network.edit(0, "node.toml", was, is);
+    }
+    network.start(0);
+    network
+}
+
+fn settings(network: &Network) -> toml::Table {
+    network.home.text("network/hospital-1/node.toml").parse().unwrap()
+}

@@ -1,0 +1,23 @@
+//! What released programs stored still opens. The archives in `tests/stored` were written by the
+//! commits in their names, from synthetic data and with keys that serve nothing else. The scripts
+//! beside them say what each one holds.
+
+mod archive;
+#[allow(dead_code, reason = "the tests of a consortium use the rest")]
+mod delivery;
+mod hosted;
+mod releases;
+mod studies;
+
+use crate::Home;
+
+/// A release matches its receipt. Its raw data give it again, or else leave the verdict to the
+/// version that made it.
+#[track_caller]
+fn assert_verifies(home: &Home, release: &str, raw: &str, key: &str) {
+    let receipt = format!("{release}/receipt.json");
+    home.ok(&["verify", &receipt]);
+    let said = home.run(&["verify", &receipt, "--raw", raw, "--key", key, "--json"]);
+    assert!(matches!(said.code, Some(0 | 3)), "{release}: {}", said.all());
+    assert_ne!(said.json()["holds"], false, "{release}");
+}
