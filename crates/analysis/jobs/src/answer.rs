@@ -1,7 +1,7 @@
 //! A query's checked answer and its output formats.
 
 use medveil_deid_core::study::Prf;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_run::TableColumns;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -186,7 +186,7 @@ impl Answer {
                 Table::pooled(query, tables, key, rules, told)?
             }
             Kind::Table | Kind::Learning => {
-                return Err(JobError::Protocol(term(
+                return Err(JobError::Protocol(phrase!(
                     "noise and learning are answered in rounds",
                     "加噪查询和模型训练须分轮进行",
                 )));

@@ -2,7 +2,7 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::utility::Lifetime;
-use medveil_errors::term;
+use medveil_errors::{Message, phrase};
 
 use crate::cell_key::{Meaning, Seed, flatten};
 use crate::doubt::{Doubt, Review};
@@ -21,20 +21,20 @@ use crate::told::Told;
 /// The highest share of coefficients among the patients (DataSHIELD, `nfilter.glm`).
 const MOST_COEFFICIENTS: f64 = 0.33;
 
-pub(crate) fn too_few_patients() -> &'static str {
-    term("too few patients have all these values", "这些变量均有取值的患者过少")
+pub(crate) fn too_few_patients() -> Message {
+    phrase!("too few patients have all these values", "这些变量均有取值的患者过少")
 }
 
-pub(crate) fn small_group() -> &'static str {
-    term(
+pub(crate) fn small_group() -> Message {
+    phrase!(
         "a group has too few patients: join it with others by `bands` or `first`, or leave it \
          out by a condition",
         "某个分组的患者过少：请用 `bands` 或 `first` 合并分组，或用条件将其排除",
     )
 }
 
-pub(crate) fn small_predictor() -> &'static str {
-    term(
+pub(crate) fn small_predictor() -> Message {
+    phrase!(
         "a group of a predictor has too few patients: join it with others by `bands` or `first`, \
          or leave it out by a condition",
         "某个自变量的一个分组患者过少：请用 `bands` 或 `first` 合并分组，或用条件将其排除",
@@ -250,7 +250,7 @@ impl Census {
         let without = self.patients.saturating_sub(self.with_outcome);
         let few_without = few(without) && !(is_survival && without == 0);
         if question.is_yes_or_no() && (few(self.with_outcome) || few_without) {
-            return refuse(term(
+            return refuse(phrase!(
                 "too few patients have the outcome, or too few do not have it",
                 "发生或未发生结局的患者过少",
             ));
@@ -263,7 +263,7 @@ impl Census {
     /// Refuses so many coefficients that they would stand for single patients.
     pub(crate) fn check_width(&self, coefficients: usize) -> Result<(), JobError> {
         match coefficients as f64 > MOST_COEFFICIENTS * self.patients as f64 {
-            true => Err(JobError::Disclosure(term(
+            true => Err(JobError::Disclosure(phrase!(
                 "there are more coefficients than a third of the patients",
                 "系数个数超过患者数的三分之一",
             ))),

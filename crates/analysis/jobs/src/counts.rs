@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use medveil_deid_core::utility::Column;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_run::TableColumns;
 use rusqlite::Connection;
 
@@ -179,7 +179,7 @@ impl Counts {
         let sizes: Vec<usize> = by.iter().map(|(_, groups)| groups.names.len()).collect();
         check_size(sizes.iter().copied())?;
         if sizes.contains(&0) && !selection.records.is_empty() {
-            return Err(JobError::Protocol(term(
+            return Err(JobError::Protocol(phrase!(
                 "some records belong to none of the agreed groups",
                 "部分记录不属于任何已商定的分组",
             )));

@@ -1,7 +1,6 @@
 //! Doubts: reasons why an answer needs the data owners' review before it leaves.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_errors::term;
 use medveil_words::{Text, Words};
 use serde::Serialize;
 
@@ -55,13 +54,11 @@ impl Doubt {
 
     /// The doubt that caused a refusal, if one did.
     pub fn from_error(error: &JobError) -> Option<Doubt> {
-        let error = if let JobError::At { error, .. } = error { error } else { error };
-        if let JobError::At { error, .. } = error {
-            return Doubt::from_error(error);
+        match error {
+            JobError::Doubted(doubt) => Some(*doubt),
+            JobError::At { error, .. } => Doubt::from_error(error),
+            _ => None,
         }
-        // `JobError` is a closed enum, so the constant message stands in for a variant.
-        let JobError::Disclosure(message) = error else { return None };
-        Doubt::ALL.iter().copied().find(|doubt| doubt.texts().1.en == *message)
     }
 
     /// A stable name, such as `small-cell`.
@@ -168,8 +165,7 @@ impl Review {
             return Ok(());
         }
         if !self.holds && !self.releases(doubt) {
-            let Text { en, zh } = doubt.texts().1;
-            return Err(JobError::Disclosure(term(en, zh)));
+            return Err(JobError::Doubted(doubt));
         }
         if let Err(index) = self.raised.binary_search(&doubt) {
             self.raised.insert(index, doubt);

@@ -1,26 +1,28 @@
 //! Query errors. They contain no data values.
 
 use medveil_cohort::CohortError;
-use medveil_errors::{Coded, recall, term};
+use medveil_errors::{Coded, Message, phrase};
 use medveil_masks::MaskError;
 use medveil_privacy::BudgetError;
 use medveil_run::DatasetError;
+
+use crate::doubt::Doubt;
 
 /// The reason why a question has no answer.
 #[derive(Debug, thiserror::Error, Coded)]
 pub enum JobError {
     /// The text is no question.
     #[error("the query cannot be read: {0}")]
-    #[coded("input.syntax", "无法读取查询：{}", recall(_0))]
-    Syntax(String),
+    #[coded("input.syntax", "无法读取查询：{_0}")]
+    Syntax(Message),
     /// A part of the question has no meaning.
     #[error("{place}: {problem}")]
-    #[coded("query.invalid", "{place}：{}", recall(problem))]
+    #[coded("query.invalid", "{place}：{problem}")]
     Question {
         /// The part, such as `where 2`.
         place: String,
         /// The problem with it, and how to correct it.
-        problem: String,
+        problem: Message,
     },
     /// The data do not have the table.
     #[error("the data have no table `{wanted}`; they have {known}")]
@@ -66,11 +68,11 @@ pub enum JobError {
     Identifies { column: String },
     /// Many values of the column cannot be read, or their types or units are mixed.
     #[error("column `{column}` has no {wanted}")]
-    #[coded("query.data", "列 `{column}`：{}", recall(wanted))]
+    #[coded("query.data", "列 `{column}`：{wanted}")]
     Type {
         column: String,
         /// What it lacks.
-        wanted: &'static str,
+        wanted: Message,
     },
     /// There would be more cells than anybody reads.
     #[error(
@@ -102,8 +104,12 @@ pub enum JobError {
     },
     /// A regression would tell too much about few patients.
     #[error("no answer: {0}")]
-    #[coded("query.refused", "不予答复：{}", recall(_0))]
-    Disclosure(&'static str),
+    #[coded("query.refused", "不予答复：{_0}")]
+    Disclosure(Message),
+    /// A guard doubts the answer, and nobody will review it.
+    #[error("no answer: {}", .0.words().en)]
+    #[coded("query.refused", "不予答复：{}", _0.words().zh)]
+    Doubted(Doubt),
     /// The regression has no solution.
     #[error(
         "the regression has no solution and does not converge: a predictor follows from the \
@@ -117,8 +123,8 @@ pub enum JobError {
     Overflow,
     /// A message between hospitals would be too large.
     #[error("the query is too large for several hospitals: {0}")]
-    #[coded("query.too_large", "查询过大，无法由多家医院联合计算：{}", recall(_0))]
-    TooLarge(&'static str),
+    #[coded("query.too_large", "查询过大，无法由多家医院联合计算：{_0}")]
+    TooLarge(Message),
     /// Too few hospitals take part, or are left.
     #[error("{left} hospitals take part, at least {least} must")]
     #[coded("query.failed", "只有 {left} 家医院参与，至少需要 {least} 家")]
@@ -130,8 +136,15 @@ pub enum JobError {
     },
     /// A call, a sum, a stored state or a list of hospitals is not as the protocol has it.
     #[error("the job cannot continue: {0}")]
-    #[coded("query.failed", "任务无法继续：{}", recall(_0))]
-    Protocol(&'static str),
+    #[coded("query.failed", "任务无法继续：{_0}")]
+    Protocol(Message),
+    /// A call cannot be read, or a stored state is in an earlier format.
+    #[error(
+        "the job is in a protocol that this version lacks; upgrade every hospital, and submit the \
+         query again"
+    )]
+    #[coded("query.failed", "本版本不支持该任务所用的协议；请升级所有医院，然后重新提交查询")]
+    OtherProtocol,
     /// One of several hospitals cannot answer.
     #[error("{hospital}: {error}")]
     #[coded(error, "{hospital}：{error}")]
@@ -147,8 +160,8 @@ pub enum JobError {
     Budget(#[from] BudgetError),
     /// The records of earlier answers cannot be read or written.
     #[error("the query history: {0}")]
-    #[coded("query.failed", "历史答复记录：{}", recall(_0))]
-    Told(String),
+    #[coded("query.failed", "历史答复记录：{_0}")]
+    Told(Message),
     /// The recipient has had more figures than can be compared.
     #[error(
         "the recipient has had over {most} different figures, and gets answers with noise only"
@@ -178,18 +191,18 @@ impl From<MaskError> for JobError {
     fn from(error: MaskError) -> JobError {
         JobError::Protocol(match error {
             MaskError::Overflow => return JobError::Overflow,
-            MaskError::Parties => term(
+            MaskError::Parties => phrase!(
                 "the hospitals need 1 to 64 different public keys",
                 "各医院须有 1 至 64 个互不相同的公钥",
             ),
             MaskError::Stranger => {
-                term("this hospital is not in the list", "该医院不在参与方名单中")
+                phrase!("this hospital is not in the list", "该医院不在参与方名单中")
             }
-            MaskError::Used => term(
+            MaskError::Used => phrase!(
                 "the round has been answered otherwise, or is over",
                 "本轮已有不同的答复，或已结束",
             ),
-            MaskError::Groundless => term("the inquiry is unfounded", "该质询没有依据"),
+            MaskError::Groundless => phrase!("the inquiry is unfounded", "该质询没有依据"),
         })
     }
 }
@@ -204,7 +217,7 @@ impl From<CohortError> for JobError {
 }
 
 impl JobError {
-    pub(crate) fn question(place: impl Into<String>, problem: impl Into<String>) -> JobError {
-        JobError::Question { place: place.into(), problem: problem.into() }
+    pub(crate) fn question(place: impl Into<String>, problem: Message) -> JobError {
+        JobError::Question { place: place.into(), problem }
     }
 }

@@ -1,6 +1,6 @@
 //! Federated learning: the model specification, the training step and the result.
 
-use medveil_errors::{phrase, term};
+use medveil_errors::phrase;
 use medveil_words::words;
 use serde::{Deserialize, Serialize};
 
@@ -173,20 +173,20 @@ impl Convergence {
 
 impl Learning {
     pub(crate) fn check(question: &Question) -> Result<(), JobError> {
-        let refuse = |problem: &str| Err(JobError::question("learning", problem));
+        let refuse = |problem| Err(JobError::question("learning", problem));
         if question.kind != Kind::Learning {
-            let problem = term("it belongs to the kind `learning`", "仅适用于 `learning` 类型");
+            let problem = phrase!("it belongs to the kind `learning`", "仅适用于 `learning` 类型");
             return question.learning.as_ref().map_or(Ok(()), |_| refuse(problem));
         }
         if !question.is_yes_or_no() || question.predictors.is_empty() {
-            return refuse(term(
-                "it needs `predictors`, and outcome = { column = ..., is = ... }",
-                "须设置 `predictors` 和 outcome = { column = ..., is = ... }",
+            return refuse(phrase!(
+                "it needs `predictors`, and outcome = {{ column = ..., is = ... }}",
+                "须设置 `predictors` 和 outcome = {{ column = ..., is = ... }}",
             ));
         }
         let mut predictors = question.predictors.iter();
         if let Some(at) = predictors.position(|of| of.range.is_none() && !of.is_declared()) {
-            let problem = term(
+            let problem = phrase!(
                 "learning needs its `range`, `bands` or `values`",
                 "模型训练须为其设置 `range`、`bands` 或 `values`",
             );
@@ -194,31 +194,31 @@ impl Learning {
         }
         let of = Learning::of(question);
         if !(1..=MOST_ROUNDS).contains(&of.rounds) {
-            return refuse(&String::from(phrase!(
+            return refuse(phrase!(
                 "`rounds` is from 1 to {MOST_ROUNDS}",
                 "`rounds` 须在 1 至 {MOST_ROUNDS} 之间"
-            )));
+            ));
         }
         if ![of.rate, of.clip.unwrap_or(1.0)].iter().all(|of| (1e-6..=1e6).contains(of)) {
-            return refuse(term(
+            return refuse(phrase!(
                 "`rate` and `clip` are from 0.000001 to 1000000",
                 "`rate` 和 `clip` 须在 0.000001 至 1000000 之间",
             ));
         }
         if !(0.0..1.0).contains(&of.momentum) || !(0.0..=1.0).contains(&(of.l2 * of.rate)) {
-            return refuse(term(
+            return refuse(phrase!(
                 "`momentum` is from 0 to below 1, and `l2` from 0 to 1 / `rate`",
                 "`momentum` 须不小于 0 且小于 1，`l2` 须在 0 至 1 / `rate` 之间",
             ));
         }
         if of.hidden.len() > 8 || of.hidden.iter().any(|units| !(1..=4096).contains(units)) {
-            return refuse(term(
+            return refuse(phrase!(
                 "`hidden` has at most 8 layers, of 1 to 4096 units",
                 "`hidden` 最多 8 层，每层 1 至 4096 个单元",
             ));
         }
         if of.network().is_some() && (of.model == "network") == of.hidden.is_empty() {
-            return refuse(term(
+            return refuse(phrase!(
                 "`hidden` belongs to the model `network`, which needs it",
                 "`hidden` 仅适用于 `network` 模型，且为其必填项",
             ));
@@ -227,10 +227,10 @@ impl Learning {
         let of_layer = |(inputs, units): (usize, usize)| (inputs + 1) * units;
         let parameters = of.network().map_or(0, |of| of.layers(inputs).map(of_layer).sum());
         if parameters > MOST_PARAMETERS {
-            return refuse(&String::from(phrase!(
+            return refuse(phrase!(
                 "{parameters} parameters, at most {MOST_PARAMETERS} are allowed",
                 "参数有 {parameters} 个，上限为 {MOST_PARAMETERS}"
-            )));
+            ));
         }
         Ok(())
     }

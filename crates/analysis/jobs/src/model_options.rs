@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use medveil_errors::{Message, phrase, term};
+use medveil_errors::{Message, phrase};
 use medveil_words::{Text, Words};
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -100,7 +100,7 @@ impl ModelOptions {
         if question.kind == Kind::Learning {
             return Err(JobError::question(
                 "model",
-                term(
+                phrase!(
                     "learning has its options in `learning`",
                     "模型训练的选项应写在 `learning` 中",
                 ),
@@ -110,53 +110,53 @@ impl ModelOptions {
         let conflicts = [
             (
                 question.predictors.is_empty(),
-                term(
+                phrase!(
                     "it needs a regression, or survival with `predictors`",
                     "仅适用于回归，或带 `predictors` 的生存分析",
                 ),
             ),
             (
                 question.kind == Kind::Survival && self.family.is_some(),
-                term("`family` applies to a regression only", "`family` 仅适用于回归"),
+                phrase!("`family` applies to a regression only", "`family` 仅适用于回归"),
             ),
             (
                 family == Family::Logistic && !question.is_yes_or_no(),
-                term(
-                    "a logistic regression needs outcome = { column = ..., is = ... }",
-                    "逻辑回归须设置 outcome = { column = ..., is = ... }",
+                phrase!(
+                    "a logistic regression needs outcome = {{ column = ..., is = ... }}",
+                    "逻辑回归须设置 outcome = {{ column = ..., is = ... }}",
                 ),
             ),
             (
                 self.offset.is_some() && self.exposure.is_some(),
-                term(
+                phrase!(
                     "use only one of `offset` and `exposure`",
                     "`offset` 和 `exposure` 只能用其一",
                 ),
             ),
             (
                 self.offset_column().is_some() && family != Family::Poisson,
-                term(
+                phrase!(
                     "`offset` and `exposure` need family = \"poisson\"",
                     "`offset` 和 `exposure` 需要 family = \"poisson\"",
                 ),
             ),
             (
                 self.weights.is_some() && self.propensity.is_some(),
-                term(
+                phrase!(
                     "use only one of `weights` and `propensity`",
                     "`weights` 和 `propensity` 只能用其一",
                 ),
             ),
             (
                 self.propensity.is_some() && errors == StandardErrors::Model,
-                term(
+                phrase!(
                     "propensity weights need robust or clustered standard errors",
                     "倾向评分加权须使用稳健或聚类标准误",
                 ),
             ),
             (
                 self.cluster.is_some() && errors != StandardErrors::Clustered,
-                term("`cluster` needs clustered standard errors", "`cluster` 须使用聚类标准误"),
+                phrase!("`cluster` needs clustered standard errors", "`cluster` 须使用聚类标准误"),
             ),
         ];
         if let Some((_, problem)) = conflicts.into_iter().find(|(applies, _)| *applies) {

@@ -17,10 +17,9 @@
 //! guarantee needs no trust in the combiner or in other hospitals, and holds if some leave. The
 //! price is that the noise in a sum grows with the root of the number of hospitals.
 
-use medveil_errors::{Coded, term};
+use medveil_errors::{Coded, phrase};
 use medveil_privacy::{
-    Delta, DiscreteGaussian, DiscreteLaplace, Epsilon, GaussianMechanism, MechanismError, Scale,
-    Spend,
+    Delta, DiscreteGaussian, DiscreteLaplace, Epsilon, MechanismError, Scale, Spend,
 };
 use rand_core::CryptoRng;
 use serde::{Deserialize, Serialize};
@@ -73,14 +72,14 @@ impl Privacy {
         if self.delta.is_some_and(|delta| delta > 1e-5) {
             return refuse(
                 "privacy",
-                term("`delta` is at most 0.00001", "`delta` 不能超过 0.00001"),
+                phrase!("`delta` is at most 0.00001", "`delta` 不能超过 0.00001"),
             );
         }
         match question.kind {
             Kind::Regression | Kind::Survival => {
                 return refuse(
                     "privacy",
-                    term(
+                    phrase!(
                         "noise is for tables and for the kind `learning`",
                         "加噪仅适用于统计表和 `learning` 类型",
                     ),
@@ -89,7 +88,7 @@ impl Privacy {
             Kind::Learning if self.delta.is_none() || self.records.is_some() => {
                 return refuse(
                     "privacy",
-                    term(
+                    phrase!(
                         "learning needs `delta`, and has no `records`",
                         "模型训练须设置 `delta`，且不能设置 `records`",
                     ),
@@ -98,7 +97,7 @@ impl Privacy {
             Kind::Table if self.records.is_some_and(|records| !(1..=1000).contains(&records)) => {
                 return refuse(
                     "privacy",
-                    term("`records` is from 1 to 1000", "`records` 须在 1 至 1000 之间"),
+                    phrase!("`records` is from 1 to 1000", "`records` 须在 1 至 1000 之间"),
                 );
             }
             Kind::Table | Kind::Learning => {}
@@ -106,13 +105,16 @@ impl Privacy {
         if let Some(at) = question.by.iter().position(|group| !group.is_declared()) {
             return refuse(
                 &format!("by {}", at + 1),
-                term("with noise it needs `bands` or `values`", "加噪时须设置 `bands` 或 `values`"),
+                phrase!(
+                    "with noise it needs `bands` or `values`",
+                    "加噪时须设置 `bands` 或 `values`"
+                ),
             );
         }
         if let Some(at) = question.measure.iter().position(|measure| measure.range.is_none()) {
             return refuse(
                 &format!("measure {}", at + 1),
-                term("with noise it needs a `range`", "加噪时须设置 `range`"),
+                phrase!("with noise it needs a `range`", "加噪时须设置 `range`"),
             );
         }
         check_size(question.by.iter().map(|group| declared(group).len() + 1))?;
@@ -150,16 +152,6 @@ impl Privacy {
         }
     }
 
-    /// How many times larger the noise of Medveil 0.2 is. It calibrated the Gaussian more loosely.
-    pub(crate) fn excess_of_0_2(&self) -> Result<f64, JobError> {
-        const WIDTH: u64 = 1000;
-        let Some(delta) = self.delta else { return Ok(1.0) };
-        let old =
-            GaussianMechanism::new(self.epsilon, delta, 0.0, WIDTH as f64, 0).map_err(named)?;
-        let old = Sampler::Gaussian(DiscreteGaussian::new(old.variance()));
-        Ok((old.variance() / self.sampler(WIDTH, 1)?.variance()).sqrt())
-    }
-
     /// The epsilon after some of the parts with this Gaussian noise.
     pub(crate) fn epsilon_after(&self, parts: usize, width: u64, sampler: Sampler) -> f64 {
         let rho = parts as f64 * (width as f64).powi(2) / (2.0 * sampler.variance());
@@ -190,7 +182,10 @@ fn named(error: MechanismError) -> JobError {
     match error {
         MechanismError::TooMuchNoise => JobError::question(
             "privacy",
-            term("the noise would be too large: use a larger epsilon", "噪声过大：请增大 epsilon"),
+            phrase!(
+                "the noise would be too large: use a larger epsilon",
+                "噪声过大：请增大 epsilon"
+            ),
         ),
         error => JobError::question("privacy", error.to_message()),
     }

@@ -144,22 +144,12 @@ impl Note {
         Note { code: "distorted", text }
     }
 
-    /// `is_sampled` tells today's choice of a patient's records from that of earlier protocols.
-    pub(crate) fn bounded(records: usize, is_sampled: bool) -> Note {
-        let text = if is_sampled {
-            words!(
-                "Of each patient's records, at most {records} count, chosen at random. A value \
-                 beyond its range counts as the limit.",
-                "每名患者至多随机计入 {records} 条记录。超出 range 的取值按界限计。"
-            )
-        } else {
-            words!(
-                "A patient counts only in the cell of their first record, with at most {records} \
-                 records. A value beyond its range counts as the limit.",
-                "每名患者只计入其第一条记录所在的单元格，至多计 {records} 条记录。\
-                 超出 range 的取值按界限计。"
-            )
-        };
+    pub(crate) fn bounded(records: usize) -> Note {
+        let text = words!(
+            "Of each patient's records, at most {records} count, chosen at random. A value beyond \
+             its range counts as the limit.",
+            "每名患者至多随机计入 {records} 条记录。超出 range 的取值按界限计。"
+        );
         Note { code: "bounded", text }
     }
 

@@ -367,7 +367,7 @@ impl Observations {
                 }
             };
             columns.push(column.ok_or_else(|| {
-                JobError::Protocol(medveil_errors::term(
+                JobError::Protocol(medveil_errors::phrase!(
                     "a term has no column",
                     "某个模型项没有对应的列",
                 ))

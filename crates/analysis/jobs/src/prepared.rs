@@ -7,7 +7,7 @@ use medveil_cohort::value::{self, DateFormat};
 use medveil_deid_core::cell;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::utility::Column;
-use medveil_errors::{phrase, term};
+use medveil_errors::phrase;
 use medveil_schema::dates::is_placeholder;
 
 use crate::error::JobError;
@@ -42,7 +42,7 @@ pub(crate) fn holds(condition: &Condition, column: &Column) -> Result<Vec<bool>,
                 let limit = place(day).ok_or_else(|| {
                     JobError::question(
                         format!("column `{}`", condition.column),
-                        term("the limit is not a date", "界限不是日期"),
+                        phrase!("the limit is not a date", "界限不是日期"),
                     )
                 })?;
                 (limit, column.labels.iter().map(|label| place(label)).collect())

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use medveil_cohort::{AnalysisSet, ColumnFormat};
-use medveil_errors::{Coded, parser_error, phrase, recall, term};
+use medveil_errors::{Coded, Message, parser_error, phrase};
 use medveil_report::Words;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -74,7 +74,7 @@ impl Query {
     /// The first invalid part, and the error of `load`.
     pub fn parse_with(
         text: &str,
-        load: impl FnOnce(&str) -> Result<String, String>,
+        load: impl FnOnce(&str) -> Result<String, Message>,
     ) -> Result<Query, JobError> {
         let sections: Sections = deserialize(text)?;
         if sections.is_plain() {
@@ -92,13 +92,13 @@ impl Query {
 
     fn from_sections(
         sections: Sections,
-        load: impl FnOnce(&str) -> Result<String, String>,
+        load: impl FnOnce(&str) -> Result<String, Message>,
     ) -> Result<Query, JobError> {
         let Sections { analysis_set, columns, model, table_one, analysis, question } = sections;
         let resolve = |section| match section {
             serde_json::Value::String(file) => load(&file)
-                .and_then(|text| deserialize(&text).map_err(|error| error.to_message().into()))
-                .map_err(|problem| recall(&problem).located(&file)),
+                .and_then(|text| deserialize(&text).map_err(|error| error.to_message()))
+                .map_err(|problem| problem.located(&file)),
             inline => {
                 AnalysisSet::deserialize(inline).map_err(|error| parser_error(&error.to_string()))
             }
@@ -151,7 +151,7 @@ impl Query {
     pub(crate) fn check_against(&self, agreed: &Question) -> Result<(), JobError> {
         self.check()?;
         if self.question != *agreed {
-            return Err(JobError::Protocol(term(
+            return Err(JobError::Protocol(phrase!(
                 "the query does not match the terms of the job",
                 "查询与任务约定不符",
             )));
@@ -187,20 +187,20 @@ impl From<Question> for Query {
 /// Deserializes TOML or JSON of a limited size.
 pub(crate) fn deserialize<T: DeserializeOwned>(text: &str) -> Result<T, JobError> {
     if text.len() > LONGEST {
-        return Err(JobError::Syntax(String::from(phrase!(
+        return Err(JobError::Syntax(phrase!(
             "it is longer than {LONGEST} bytes",
             "超过 {LONGEST} 字节"
-        ))));
+        )));
     }
-    medveil_deid_core::input::parse(text).map_err(|error| JobError::Syntax(error.into()))
+    medveil_deid_core::input::parse(text).map_err(JobError::Syntax)
 }
 
-fn no_file(_: &str) -> Result<String, String> {
-    Err(term("expected the definition itself, not a file name", "应为定义本身，而非文件名").into())
+fn no_file(_: &str) -> Result<String, Message> {
+    Err(phrase!("expected the definition itself, not a file name", "应为定义本身，而非文件名"))
 }
 
 fn syntax(error: impl std::fmt::Display) -> JobError {
-    JobError::Syntax(parser_error(&error.to_string()).into())
+    JobError::Syntax(parser_error(&error.to_string()))
 }
 
 #[cfg(test)]

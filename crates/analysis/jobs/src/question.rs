@@ -20,7 +20,7 @@
 use std::collections::BTreeSet;
 
 use medveil_cohort::value::meaning;
-use medveil_errors::{Message, phrase, term};
+use medveil_errors::{Message, phrase};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -256,7 +256,7 @@ impl Question {
         if self.title.trim().is_empty() || self.title.chars().count() > 200 {
             return Err(JobError::question(
                 "title",
-                term("give it 1 to 200 characters", "须为 1 至 200 个字符"),
+                phrase!("give it 1 to 200 characters", "须为 1 至 200 个字符"),
             ));
         }
         let cohorts = self.patients_with.iter().chain(&self.patients_without);
@@ -284,7 +284,7 @@ impl Question {
         if self.time.is_some() != (self.kind == Kind::Survival) {
             return Err(JobError::question(
                 "kind",
-                term(
+                phrase!(
                     "`time` belongs to survival, which needs it",
                     "`time` 仅适用于生存分析，且为其必填项",
                 ),
@@ -292,21 +292,21 @@ impl Question {
         }
         match self.kind {
             Kind::Survival if self.outcome.as_ref().is_none_or(|event| event.is.is_empty()) => {
-                let problem = term(
-                    "survival needs an event: outcome = { column = ..., is = ... }",
-                    "生存分析须指定事件：outcome = { column = ..., is = ... }",
+                let problem = phrase!(
+                    "survival needs an event: outcome = {{ column = ..., is = ... }}",
+                    "生存分析须指定事件：outcome = {{ column = ..., is = ... }}",
                 );
                 return Err(JobError::question("kind", problem));
             }
             Kind::Survival if self.by.len() > 1 || !self.measure.is_empty() => {
-                let problem = term(
+                let problem = phrase!(
                     "survival has one group in `by` at most, and no `measure`",
                     "生存分析的 `by` 最多一项，且不能有 `measure`",
                 );
                 return Err(JobError::question("kind", problem));
             }
             Kind::Table if of_regression => {
-                let problem = term(
+                let problem = phrase!(
                     "`outcome` and `predictors` belong to a regression or to survival",
                     "`outcome` 和 `predictors` 仅适用于回归或生存分析",
                 );
@@ -315,14 +315,14 @@ impl Question {
             Kind::Regression | Kind::Learning if of_table => {
                 return Err(JobError::question(
                     "kind",
-                    term(
+                    phrase!(
                         "`by` and `measure` belong to a table",
                         "`by` 和 `measure` 仅适用于统计表",
                     ),
                 ));
             }
             Kind::Regression if self.outcome.is_none() || self.predictors.is_empty() => {
-                let problem = term(
+                let problem = phrase!(
                     "a regression needs an `outcome` and `predictors`",
                     "回归须设置 `outcome` 和 `predictors`",
                 );
@@ -333,7 +333,7 @@ impl Question {
         if self.baseline.is_some() && (self.kind == Kind::Learning || self.predictors.is_empty()) {
             return Err(JobError::question(
                 "baseline",
-                term(
+                phrase!(
                     "it belongs to survival with `predictors`, or to a regression",
                     "仅适用于回归，或带 `predictors` 的生存分析",
                 ),
@@ -342,7 +342,7 @@ impl Question {
         if self.by.iter().any(|group| group.range.is_some()) {
             return Err(JobError::question(
                 "by",
-                term(
+                phrase!(
                     "`range` belongs to a predictor: use `bands`",
                     "`range` 仅适用于自变量：请使用 `bands`",
                 ),

@@ -198,7 +198,13 @@ impl Analysis {
 /// The reason to print for an analysis that has no answer. Any other error ends the study.
 pub(crate) fn refusal(error: JobError) -> Result<Words, JobError> {
     let cause = if let JobError::At { error, .. } = &error { error } else { &error };
-    if !matches!(cause, JobError::Disclosure(_) | JobError::Singular | JobError::Question { .. }) {
+    if !matches!(
+        cause,
+        JobError::Disclosure(_)
+            | JobError::Doubted(_)
+            | JobError::Singular
+            | JobError::Question { .. }
+    ) {
         return Err(error);
     }
     let Words { en, zh } = error.to_message().into();

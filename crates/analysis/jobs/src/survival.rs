@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::utility::{Lifetime, log_rank};
-use medveil_errors::term;
+use medveil_errors::phrase;
 use serde::Serialize;
 
 use crate::census::{Census, small_group};
@@ -158,7 +158,7 @@ fn check(lives: &[Lifetime], rules: Rules) -> Result<(), JobError> {
         return Err(JobError::Disclosure(small_group()));
     }
     if events < rules.fewest || (1..rules.fewest).contains(&rest) {
-        return Err(JobError::Disclosure(term(
+        return Err(JobError::Disclosure(phrase!(
             "in a group, too few patients have the event, or too few do not have it",
             "某个分组中发生或未发生事件的患者过少",
         )));

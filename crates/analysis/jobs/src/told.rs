@@ -308,7 +308,7 @@ fn file_error(path: &Path, error: impl std::fmt::Display) -> JobError {
 }
 
 fn fail(path: &Path, problem: Message) -> JobError {
-    JobError::Told(problem.located(path.display()).into())
+    JobError::Told(problem.located(path.display()))
 }
 
 #[cfg(test)]

@@ -57,12 +57,6 @@ pub trait Vault {
         holders.iter().map(|holder| Err(VaultError(format!("no route to `{holder}`")))).collect()
     }
 
-    /// Whether another member's node runs Medveil 0.2. One that does not answer is taken to be
-    /// newer.
-    fn runs_version_0_2(&self, _member: OrganisationId) -> bool {
-        false
-    }
-
     /// Asks another member for a sealed message of a job. The caller checks its digest.
     ///
     /// # Errors
@@ -105,10 +99,6 @@ impl<V: Vault + ?Sized> Vault for std::sync::Arc<V> {
 
     fn fetch_plan(&self, digest: Digest) -> bool {
         (**self).fetch_plan(digest)
-    }
-
-    fn runs_version_0_2(&self, member: OrganisationId) -> bool {
-        (**self).runs_version_0_2(member)
     }
 
     fn evaluate(

@@ -20,7 +20,7 @@ mod weights;
 use borsh::{BorshDeserialize, BorshSerialize};
 use cox::Baseline;
 pub(crate) use cox::RiskSets;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use newton::{Likelihood, Newton, Solved};
 use request::Pass;
 pub(crate) use request::Request;
@@ -39,7 +39,7 @@ use crate::rules::Rules;
 use crate::variables::Variables;
 
 fn invalid_request() -> JobError {
-    JobError::Protocol(term("the call does not belong to the query", "该请求不属于此查询"))
+    JobError::Protocol(phrase!("the call does not belong to the query", "该请求不属于此查询"))
 }
 
 /// The progress of fitting a query's model.
@@ -161,7 +161,7 @@ impl Estimation {
             }
             Stage::Outcome(weighting, newton, None) if self.common_times.is_some() => {
                 if Baseline::events(sums, width) > census.records as f64 {
-                    return Err(JobError::Protocol(term(
+                    return Err(JobError::Protocol(phrase!(
                         "there are more events than records",
                         "事件数多于记录数",
                     )));
@@ -256,7 +256,7 @@ impl Estimation {
         }
         let (clusters, records) = (sums[0], census.records as f64);
         if clusters < rules.fewest.max(2) as f64 {
-            return Err(JobError::Disclosure(term("there are too few clusters", "聚类数过少")));
+            return Err(JobError::Disclosure(phrase!("there are too few clusters", "聚类数过少")));
         }
         // As in statsmodels, regressions correct for few clusters. As in lifelines, Cox does not.
         let correction = if errors == StandardErrors::Clustered && variables.family != Family::Cox {
@@ -276,7 +276,7 @@ pub(crate) fn coefficient(parts: (Label, (f64, f64))) -> Coefficient {
 }
 
 fn propensity_diverges() -> JobError {
-    let problem = term(
+    let problem = phrase!(
         "the model does not converge: a predictor follows from the others, or decides the \
          treatment",
         "模型不收敛：自变量共线，或完全决定了处理分组",

@@ -4,7 +4,7 @@
 //! hospitals, so an error names neither a value nor the hospital that holds it.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_errors::term;
+use medveil_errors::phrase;
 
 use super::invalid_request;
 use super::newton::Guess;
@@ -62,7 +62,7 @@ impl Treatment {
         let [level] = design.terms.iter().filter(is_level).collect::<Vec<_>>()[..] else {
             return Err(JobError::question(
                 "model.propensity",
-                term("the treatment needs two levels", "处理变量须有两个水平"),
+                phrase!("the treatment needs two levels", "处理变量须有两个水平"),
             ));
         };
         Ok(Treatment(Design { terms: vec![Term { center: 0.0, spread: 1.0, ..level.clone() }] }))
@@ -186,16 +186,16 @@ impl Totals {
     /// Reads the sum of the hospitals' [totals](Weighting::totals).
     pub(super) fn new(sums: &[f64]) -> Result<Totals, JobError> {
         let problem = match sums[..4].iter().position(|invalid| *invalid != 0.0) {
-            Some(0) => term(
+            Some(0) => phrase!(
                 "weights must be positive; exclude the other records",
                 "权重须为正数；请排除其他记录",
             ),
-            Some(1) => term(
+            Some(1) => phrase!(
                 "an exposure must be positive, and an offset between -25 and 25; exclude the \
                  other records",
                 "暴露量须为正数，偏移量须在 -25 至 25 之间；请排除其他记录",
             ),
-            Some(2) => term(
+            Some(2) => phrase!(
                 "the outcome of a Poisson regression cannot be negative",
                 "泊松回归的结局不能为负数",
             ),
@@ -239,7 +239,7 @@ impl Diagnostics {
 fn extreme() -> JobError {
     JobError::question(
         "model",
-        term(
+        phrase!(
             "extreme weights: single records would dominate the estimate; cap the weights, \
              `truncate` the propensity scores, or restrict the study to patients who could get \
              either treatment",

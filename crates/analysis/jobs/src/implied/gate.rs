@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 use serde_json::Value;
 
 use crate::answer::Answer;
@@ -28,7 +28,7 @@ impl Answer {
         if has_only(&serde_json::json!([self.found, self.inference]), &recorded) {
             return Ok(self);
         }
-        Err(JobError::Protocol(term(
+        Err(JobError::Protocol(phrase!(
             "the answer has a count that was not compared with earlier answers",
             "答复中有未与历史答复对照的计数",
         )))

@@ -7,7 +7,7 @@
 use medveil_cohort::codes::{cannot_match, is_loinc};
 use medveil_cohort::value::{Problem, Value};
 use medveil_cohort::{ColumnFormat, ColumnType};
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_omop::CODE_SYSTEM;
 
 use super::fields::Input;
@@ -59,7 +59,7 @@ impl Records {
         if examined < MIN_RECORDS as u64 || !cannot_match(asked, labels) {
             return Ok(());
         }
-        let wanted = term(
+        let wanted = phrase!(
             "code of the system that the query names, so nothing can match; map the hospital's \
              codes, name them in the query too, or declare the column `lenient`",
             "没有查询所用编码体系的编码，不可能匹配；请映射该医院的编码、在查询中一并列出，\
@@ -80,7 +80,7 @@ impl Records {
         let rows =
             Vec::from_iter(seen.rows(std::slice::from_ref(test), seen.column(&test.column)?)?);
         if rows.len() < MIN_RECORDS {
-            let wanted = term(
+            let wanted = phrase!(
                 "results of the test that the query names, or hardly any; map the hospital's code \
                  for it, or declare the column `lenient`",
                 "几乎没有查询所指检验的结果；请映射该医院的相应编码，或将该列声明为 `lenient`",
@@ -94,7 +94,7 @@ impl Records {
             let has_other_unit =
                 |row: &&usize| *values.get(**row as u32) == Value::Invalid(Problem::Unit);
             if rows.iter().filter(has_other_unit).count() >= MIN_RECORDS {
-                let wanted = term(
+                let wanted = phrase!(
                     "conversion for the unit of its results; add it to `convert`, or to the \
                      hospital's mapping",
                     "结果的单位缺少换算关系；请将其加入 `convert` 或该医院的映射",

@@ -8,7 +8,7 @@ use medveil_cohort::{
 };
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::study::Prf;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_run::TableColumns;
 
 use super::codes::CodeDigests;
@@ -189,7 +189,7 @@ impl FieldState {
             && format.column_type == ColumnType::Number
             && format.factor(unit).is_none()
         {
-            let wanted = term(
+            let wanted = phrase!(
                 "declaration for the unit in its schema; add `unit` or `convert`",
                 "未声明数据结构中给出的单位；请添加 `unit` 或 `convert`",
             );

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_cohort::ColumnType;
 use medveil_cohort::value::Problem;
 use medveil_deid_core::cell;
-use medveil_errors::term;
+use medveil_errors::{Message, phrase};
 use sha2::{Digest, Sha256};
 
 use super::codes::CodeDigests;
@@ -173,16 +173,16 @@ impl FieldProfile {
     }
 
     /// What the column lacks, if an answer from it would mislead.
-    fn defect(&self, field: &Field<'_>, noise: &Perturbation) -> Option<&'static str> {
+    fn defect(&self, field: &Field<'_>, noise: &Perturbation) -> Option<Message> {
         if !self.codings.contains(&0) && !field.has_both_codings {
-            return Some(term(
+            return Some(phrase!(
                 "common type: some hospitals code it in numbers and others in words (mixed \
                  types); list both codes, or declare it `lenient`",
                 "类型不一致，有的医院用数字编码，有的用文字；请列出两种编码，或声明 `lenient`",
             ));
         }
         if !self.digests.agree() {
-            return Some(term(
+            return Some(phrase!(
                 "common codes: hospitals use different pairs, such as yes/no and Y/N; list every \
                  spelling in `is`, or handle them in SQL and declare the column `lenient`",
                 "各医院编码不一致，如 yes/no 与 Y/N；请在 `is` 中列出所有写法，或在 SQL \
@@ -190,7 +190,7 @@ impl FieldProfile {
             ));
         }
         if self.other_marks > 0 {
-            return Some(term(
+            return Some(phrase!(
                 "common decimal mark; declare `decimal = \"either\"`",
                 "小数点写法不一致；请声明 `decimal = \"either\"`",
             ));
@@ -199,39 +199,39 @@ impl FieldProfile {
         let is_date = field.column_type() == Some(ColumnType::Date);
         for (problem, tally) in self.unreadable() {
             return Some(match problem {
-                Problem::Unit if noise.estimate(tally).is_some() => term(
+                Problem::Unit if noise.estimate(tally).is_some() => phrase!(
                     "agreed unit (mixed or undeclared units); declare `unit` and `convert`",
                     "单位不一致或未声明；请声明 `unit` 和 `convert`",
                 ),
                 // These are the extreme values, so even a small share of them biases a result.
-                Problem::Censored if noise.estimate(tally).is_some() => term(
+                Problem::Censored if noise.estimate(tally).is_some() => phrase!(
                     "rule for results beyond a detection limit; declare `censored`",
                     "有超出检测限的结果；请声明 `censored`",
                 ),
                 _ if !is_common(tally) => continue,
-                Problem::Ambiguous if is_date => term(
+                Problem::Ambiguous if is_date => phrase!(
                     "clear order of day and month; declare `date-order`, in each hospital's \
                      schema.toml if they differ",
                     "无法确定日、月顺序；请声明 `date-order`，各医院不同时请写在各自的 \
                      schema.toml 中",
                 ),
-                Problem::Ambiguous => term(
+                Problem::Ambiguous => phrase!(
                     "clear decimal mark; declare `decimal`",
                     "无法确定小数点写法；请声明 `decimal`",
                 ),
-                _ if is_date => term(
+                _ if is_date => phrase!(
                     "days in many records (wrong or mixed types, or years of two digits); \
                      `lenient` skips them",
                     "许多记录不是日期（类型有误或混杂，或年份只有两位）；可用 `lenient` 跳过",
                 ),
-                _ => term(
+                _ => phrase!(
                     "numbers in many records (wrong or mixed types); `lenient` skips them",
                     "许多记录不是数值（类型有误或混杂）；可用 `lenient` 跳过",
                 ),
             });
         }
         is_common(self.open_ended).then(|| {
-            term(
+            phrase!(
                 "end of follow-up for many patients without an event; declare `fill`, or use the \
                  last contact in an analysis set",
                 "许多未发生事件的患者缺少随访终点；请声明 `fill`，或在分析集中使用末次就诊时间",

@@ -1,14 +1,14 @@
 //! The combiner's request for one round of aggregation.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_errors::term;
+use medveil_errors::{Message, phrase};
 use medveil_masks::fixed::REAL;
 use medveil_masks::{Bag, Round};
 
 use super::ranks::Ranges;
 use super::screening::Screening;
 use super::{LONGEST_MESSAGE, Member, Terms};
-use super::{cells, clipping, guard, noisy, numbers, per_hospital, protocol_1, survey};
+use super::{cells, clipping, guard, noisy, numbers, per_hospital, survey};
 use crate::cell_key::flatten::Limits;
 use crate::counts::check_size;
 use crate::design::Design;
@@ -41,15 +41,12 @@ pub(super) struct Call {
     /// The codes of the columns' units, once they are agreed.
     pub(super) units: Option<Vec<u32>>,
     pub(super) ask: Ask,
-    /// Whether it is sent and answered in the [protocol of 0.2](protocol_1).
+    /// It ends an encoded call. A stored state has it after its other fields instead.
     #[borsh(skip)]
-    pub(super) in_protocol_1: bool,
-    /// It follows the other fields in protocol 3, and is absent before.
-    #[borsh(skip)]
-    pub(super) annex: Option<Annex>,
+    pub(super) annex: Annex,
 }
 
-/// What protocol 3 adds to a call. An earlier version cannot read such a call, and refuses it.
+/// The fields of a call for studies and implied cells.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Annex {
     /// The analysis of a study that is being answered.
@@ -94,7 +91,7 @@ pub(super) enum Ask {
     Ranks(Ranges),
     /// Types, units and attrition, in this many numbers.
     Profile(u32),
-    /// How this many hospitals differ. This request and the following belong to protocol 3.
+    /// How this many hospitals differ.
     Survey(u8),
     /// The marks of each numeric column.
     Codes,
@@ -103,45 +100,21 @@ pub(super) enum Ask {
 }
 
 impl Call {
-    /// Reads a call in any protocol.
     pub(super) fn from_bytes(bytes: &[u8]) -> Option<Call> {
         if bytes.len() > LONGEST_MESSAGE {
             return None;
         }
-        let earlier = borsh::from_slice(bytes).ok().or_else(|| protocol_1::decode(bytes));
-        earlier.or_else(|| {
-            let (call, annex): (Call, Annex) = borsh::from_slice(bytes).ok()?;
-            (annex.also.len() < MOST_ASKS).then_some(Call { annex: Some(annex), ..call })
-        })
-    }
-
-    pub(super) fn is_protocol_3(&self) -> bool {
-        self.annex.is_some()
-    }
-
-    pub(super) fn analysis(&self) -> u8 {
-        self.annex.as_ref().map_or(0, |annex| annex.analysis)
+        let (call, annex): (Call, Annex) = borsh::from_slice(bytes).ok()?;
+        (annex.also.len() < MOST_ASKS).then_some(Call { annex, ..call })
     }
 
     /// The requests of this round.
     pub(super) fn asks(&self) -> impl Iterator<Item = &Ask> {
-        std::iter::once(&self.ask).chain(self.annex.iter().flat_map(|annex| &annex.also))
-    }
-
-    /// Whether a round of learning counts the patients whose gradients are clipped.
-    pub(super) fn counts_clipped(&self, question: &Question) -> bool {
-        self.is_protocol_3() && clipping::limit(&clipping::with_default(question, true)).is_some()
+        std::iter::once(&self.ask).chain(&self.annex.also)
     }
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        if self.in_protocol_1 {
-            return protocol_1::encode(self);
-        }
-        let bytes = match &self.annex {
-            Some(annex) => borsh::to_vec(&(self, annex)),
-            None => borsh::to_vec(self),
-        };
-        bytes.expect("every number of a call is finite")
+        borsh::to_vec(&(self, &self.annex)).expect("every number of a call is finite")
     }
 
     /// The round of masks for this call among these hospitals.
@@ -152,8 +125,7 @@ impl Call {
         roster: &[Member],
     ) -> Result<Round, JobError> {
         let (question, fewest) = (query.digest(), terms.rules.fewest.to_be_bytes());
-        let protocol = if self.in_protocol_1 { protocol_1::PROTOCOL } else { PROTOCOL };
-        let context = [protocol, &terms.job, &question, &fewest, &self.to_bytes()].concat();
+        let context = [PROTOCOL, &terms.job, &question, &fewest, &self.to_bytes()].concat();
         Ok(Round::new(&context, self.round, &keys(roster))?)
     }
 
@@ -183,8 +155,9 @@ impl Call {
                 Ask::PerHospital(_, design) => {
                     variables.options.per_hospital && design.is_valid(question)
                 }
-                Ask::Ranks(_) | Ask::Guard(_) | Ask::Record { .. } => true,
-                Ask::Codes | Ask::Implied => self.is_protocol_3(),
+                Ask::Ranks(_) | Ask::Guard(_) | Ask::Record { .. } | Ask::Codes | Ask::Implied => {
+                    true
+                }
             })
     }
 
@@ -202,64 +175,66 @@ impl Call {
                 return Err(JobError::TooLarge(advice));
             }
         }
-        let shared = protocol_1::shared_numbers(self, question);
-        Ok(shared.map_or(length, |all| all.into_iter().filter(|is_shared| *is_shared).count()))
+        Ok(length)
     }
 
     /// The numbers for one request, and what to do if they are too many.
-    pub(super) fn size(&self, ask: &Ask, variables: &Variables) -> (usize, &'static str) {
+    pub(super) fn size(&self, ask: &Ask, variables: &Variables) -> (usize, Message) {
         let question = &variables.question;
-        let simplify = term("use fewer groups or measures", "请减少分组或指标");
+        let simplify = phrase!("use fewer groups or measures", "请减少分组或指标");
         match ask {
-            Ask::Profile(length) => (*length as usize, term("use fewer columns", "请减少列数")),
-            Ask::Kinds => (question.predictors.len(), ""),
+            Ask::Profile(length) => (*length as usize, phrase!("use fewer columns", "请减少列数")),
+            Ask::Kinds => (question.predictors.len(), simplify),
             Ask::Names(bag) => (
                 bag.length(),
-                term(
+                phrase!(
                     "it has too many groups; use `bands` or `first`",
                     "分组过多；请使用 `bands` 或 `first`",
                 ),
             ),
             Ask::Cells => (cells::length(question, &self.names), simplify),
             Ask::Ranks(ranges) => {
-                (ranges.length(), term("use fewer groups or quantiles", "请减少分组或分位数"))
+                (ranges.length(), phrase!("use fewer groups or quantiles", "请减少分组或分位数"))
             }
             Ask::Flatten(limits) => {
-                (3 * limits.len() * REAL.numbers, term("use fewer groups", "请减少分组"))
+                (3 * limits.len() * REAL.numbers, phrase!("use fewer groups", "请减少分组"))
             }
             Ask::Screen(round) => (
                 round.length(question),
-                term("use fewer inputs, or `privacy`", "请减少输入，或使用 `privacy`"),
+                phrase!("use fewer inputs, or `privacy`", "请减少输入，或使用 `privacy`"),
             ),
             Ask::Noisy => {
-                let layouts = question
-                    .privacy
-                    .iter()
-                    .map(|privacy| noisy::Layout::new(question, privacy, self.is_protocol_3()));
+                let layouts =
+                    question.privacy.iter().map(|privacy| noisy::Layout::new(question, privacy));
                 (layouts.map(|layout| layout.length()).sum(), simplify)
             }
-            Ask::Census => (numbers::census_length(self), term("use fewer groups", "请减少分组")),
+            Ask::Census => {
+                (numbers::census_length(self), phrase!("use fewer groups", "请减少分组"))
+            }
             Ask::Lives(bag) => (
                 bag.length(),
-                term("it has too many different times; round them", "不同的时间点过多；请先取整"),
+                phrase!(
+                    "it has too many different times; round them",
+                    "不同的时间点过多；请先取整"
+                ),
             ),
             Ask::Fit(request) => (
                 request.length(variables) * REAL.numbers,
-                term(
+                phrase!(
                     "use fewer predictors or groups, or for a Cox model baseline = \"hospital\"",
                     "请减少自变量或分组；Cox 模型可设置 baseline = \"hospital\"",
                 ),
             ),
             Ask::PerHospital(hospitals, design) => (
                 usize::from(*hospitals) * per_hospital::length(design) * REAL.numbers,
-                term("use fewer predictors or groups", "请减少自变量或分组"),
+                phrase!("use fewer predictors or groups", "请减少自变量或分组"),
             ),
             Ask::Train(_, weights) => (
-                2 + weights.len() + usize::from(self.counts_clipped(question)),
-                term("use fewer parameters", "请减少参数"),
+                2 + weights.len() + usize::from(clipping::counts_clipped(question)),
+                phrase!("use fewer parameters", "请减少参数"),
             ),
-            Ask::Guard(figures) => (guard::length(figures, self.is_protocol_3()), simplify),
-            Ask::Record { .. } | Ask::Testify(_) => (1, ""),
+            Ask::Guard(figures) => (guard::length(figures), simplify),
+            Ask::Record { .. } | Ask::Testify(_) => (1, simplify),
             Ask::Survey(hospitals) => (
                 numbers::SPREAD + (survey::SUMS + usize::from(*hospitals)) * REAL.numbers,
                 simplify,
@@ -275,7 +250,7 @@ impl Call {
     }
 
     fn implied_cells(&self, question: &Question) -> usize {
-        let Some(Annex { plan, .. }) = &self.annex else { return 0 };
+        let plan = &self.annex.plan;
         if question.kind == Kind::Table {
             plan.table_length(self.names.iter().map(|names| names.len() + 1).product())
         } else {

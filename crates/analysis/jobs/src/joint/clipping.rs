@@ -12,11 +12,11 @@ const MATERIAL: f64 = 0.02;
 /// A noisy count must exceed a limit by this many standard deviations.
 pub(super) const BEYOND_NOISE: f64 = 3.0;
 
-/// The question with its `clip`. Before protocol 3, the default under `privacy` was 1.
-pub(super) fn with_default(question: &Question, is_protocol_3: bool) -> Question {
+/// The question with its `clip`.
+pub(super) fn with_default(question: &Question) -> Question {
     let mut learning = Learning::of(question);
     if question.privacy.is_some() {
-        learning.clip.get_or_insert(if is_protocol_3 { longest(question) } else { 1.0 });
+        learning.clip.get_or_insert(longest(question));
     }
     Question { learning: Some(learning), ..question.clone() }
 }
@@ -26,6 +26,11 @@ pub(super) fn limit(question: &Question) -> Option<f64> {
     let Learning { model, clip, .. } = Learning::of(question);
     let is_linear = ["logistic", "hinge"].contains(&model.as_str());
     clip.filter(|clip| !is_linear || *clip < longest(question))
+}
+
+/// Whether a round of learning counts the patients whose gradients are clipped.
+pub(super) fn counts_clipped(question: &Question) -> bool {
+    limit(&with_default(question)).is_some()
 }
 
 /// The note on clipping, and whether the model is distorted. `clipped` has the patients who were

@@ -4,20 +4,18 @@ mod analyses;
 mod checks;
 mod parts;
 mod results;
-mod versions;
 
 use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::utility::Column;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_masks::{Added, Bag, Finding, Inquiry, Sum};
 use sha2::{Digest, Sha256};
 
 use super::call::{Annex, Ask, Call};
 use super::guard::Verdict;
 use super::numbers::{Sums, impossible_sum};
-use super::protocol_1::{self, OldState};
 use super::ranks::Search;
 use super::screening::Screening;
 use super::tabulating::Tabulating;
@@ -41,12 +39,7 @@ use crate::tabulation::Tabulation;
 use crate::variables::Variables;
 
 /// The first bytes of a stored state.
-const FORMAT: &[u8] = b"medveil-combiner/2";
-
-/// The same layout, for a job that is answered in protocol 1.
-const FORMAT_IN_PROTOCOL_1: &[u8] = b"medveil-combiner/3";
-/// The same layout, followed by what protocol 3 adds.
-const FORMAT_IN_PROTOCOL_3: &[u8] = b"medveil-combiner/4";
+const FORMAT: &[u8] = b"medveil-combiner/4";
 
 /// The combiner of a job.
 pub struct Combiner {
@@ -173,8 +166,7 @@ impl Combiner {
                 extremes: Vec::new(),
                 units: None,
                 ask: Ask::Kinds,
-                in_protocol_1: false,
-                annex: Some(Annex::default()),
+                annex: Annex::default(),
             },
             inquiry: None,
             has_amounts: said.clone().all(|is_amount| is_amount.is_some()),
@@ -248,10 +240,7 @@ impl Combiner {
             let State { call, roster, .. } = &self.state;
             let length = call.length(&self.variables)?;
             match Sum::of(&call.masks(&self.terms, &self.query, roster)?, length, &replies) {
-                Added::Sum(sum) => {
-                    let sum = protocol_1::widen(call, &self.terms.question, sum.numbers());
-                    self.learn_all(&sum)?;
-                }
+                Added::Sum(sum) => self.learn_all(&sum.numbers())?,
                 Added::Malformed(who) => liars = who,
                 Added::Doubt(inquiry) => self.state.inquiry = Some(inquiry),
                 Added::Implausible => return Err(impossible_sum()),
@@ -277,7 +266,7 @@ impl Combiner {
         let state = &mut self.state;
         let rest: Vec<Member> = state.roster.iter().filter(|of| of.name != name).cloned().collect();
         if rest.len() == state.roster.len() {
-            return Err(JobError::Protocol(term(
+            return Err(JobError::Protocol(phrase!(
                 "this hospital is not in the list",
                 "该医院不在参与方名单中",
             )));
@@ -296,18 +285,17 @@ impl Combiner {
         }
         self.advance()?
             .then_some(())
-            .ok_or_else(|| JobError::Protocol(term("the job is over", "任务已结束")))
+            .ok_or_else(|| JobError::Protocol(phrase!("the job is over", "任务已结束")))
     }
 
     /// The state, for [`from_bytes`](Combiner::from_bytes). It has the joint sums before the rules
     /// of disclosure.
     pub fn to_bytes(&self) -> Vec<u8> {
         let state = self.state.to_bytes();
-        [self.state.format(), &seal(&self.terms, &self.study, &state), &state].concat()
+        [FORMAT, &seal(&self.terms, &self.study, &state), &state].concat()
     }
 
-    /// The combiner with a stored state. If Medveil 0.2 stored it, an exact query goes on with
-    /// a new [call](Combiner::call).
+    /// The combiner with a stored state.
     ///
     /// # Errors
     /// The state is damaged, or of another job or version.
@@ -322,42 +310,34 @@ impl Combiner {
     /// The state is damaged, or belongs to another job, query or version.
     pub fn resume(terms: Terms, query: Query, bytes: &[u8]) -> Result<Combiner, JobError> {
         let damaged = || {
-            JobError::Protocol(term(
-                "the combiner's state is damaged, or of another job or version",
-                "汇总方的状态已损坏，或属于其他任务或版本",
+            JobError::Protocol(phrase!(
+                "the combiner's state is damaged, or of another job",
+                "汇总方的状态已损坏，或属于其他任务",
             ))
         };
         let (format, rest) = bytes.split_at_checked(FORMAT.len()).ok_or_else(damaged)?;
         let whole =
             rest.split_first_chunk().filter(|(said, state)| **said == seal(&terms, &query, state));
         let (_, state) = whole.ok_or_else(damaged)?;
-        if format == protocol_1::STATE_FORMAT {
-            let old = OldState::read(state, &query.question).ok_or_else(damaged)?;
-            return Combiner::succeed(terms, query, old);
+        if format != FORMAT {
+            return Err(JobError::OtherProtocol);
         }
-        let mut state = State::from_bytes(state).ok_or_else(damaged)?;
-        state.call.in_protocol_1 =
-            format == FORMAT_IN_PROTOCOL_1 && protocol_1::suits_protocol_1(&query, terms.rules);
-        if format != state.format() {
-            return Err(damaged());
-        }
+        let state = State::from_bytes(state).ok_or_else(damaged)?;
         Combiner::with_state(terms, query, state)
     }
 
     /// Begins the next round, if anything is still to be asked.
     fn advance(&mut self) -> Result<bool, JobError> {
         let Some(ask) = self.lacking()? else { return Ok(false) };
-        let mut asks =
-            if self.state.call.is_protocol_3() { self.with_checks(ask)? } else { vec![ask] };
+        let mut asks = self.with_checks(ask)?;
         let call = &mut self.state.call;
         (call.round, call.ask) = (call.round + 1, asks.remove(0));
-        if let Some(annex) = &mut call.annex {
-            (annex.plan, annex.also) = (self.state.known.checks.implied.plan.clone(), asks);
-        }
+        call.annex.plan = self.state.known.checks.implied.plan.clone();
+        call.annex.also = asks;
         call.length(&self.variables)?;
         match call.round <= last_round(&self.query) {
             true => Ok(true),
-            false => Err(JobError::Protocol(term("it has taken too many rounds", "轮数过多"))),
+            false => Err(JobError::Protocol(phrase!("it has taken too many rounds", "轮数过多"))),
         }
     }
 
@@ -368,7 +348,7 @@ impl Combiner {
         if let Some(inquiry) = &state.inquiry {
             return Ok(Some(Ask::Testify(inquiry.request())));
         }
-        if is_exact && known.profile.is_none() && !state.call.in_protocol_1 {
+        if is_exact && known.profile.is_none() {
             return Ok(Some(Ask::Profile(Profile::length(&self.query))));
         }
         if !state.has_amounts {
@@ -528,7 +508,7 @@ impl Combiner {
             }
             Ask::Train(..) => {
                 let training = state.training.as_mut().ok_or_else(impossible_sum)?;
-                let question = clipping::with_default(question, state.call.is_protocol_3());
+                let question = clipping::with_default(question);
                 known.checks.clipped.extend(training.step(&question, *rules, &sum));
             }
             Ask::Record { .. } if sum[0] == 0 => known.is_recorded = true,
@@ -597,29 +577,17 @@ impl Combiner {
 }
 
 impl State {
-    fn format(&self) -> &'static [u8] {
-        match self.call.annex {
-            Some(_) => FORMAT_IN_PROTOCOL_3,
-            None if self.call.in_protocol_1 => FORMAT_IN_PROTOCOL_1,
-            None => FORMAT,
-        }
-    }
-
     fn to_bytes(&self) -> Vec<u8> {
-        let bytes = match &self.call.annex {
-            Some(annex) => borsh::to_vec(&(self, annex, &self.known.checks, &self.analyses)),
-            None => borsh::to_vec(self),
-        };
-        bytes.expect("every number of the state is finite")
+        let whole = (self, &self.call.annex, &self.known.checks, &self.analyses);
+        borsh::to_vec(&whole).expect("every number of the state is finite")
     }
 
-    fn from_bytes(mut bytes: &[u8]) -> Option<State> {
-        let mut state = State::deserialize(&mut bytes).ok()?;
-        if !bytes.is_empty() {
-            let (annex, checks, analyses) = borsh::from_slice(bytes).ok()?;
-            (state.call.annex, state.known.checks, state.analyses) =
-                (Some(annex), checks, analyses);
-        }
+    fn from_bytes(bytes: &[u8]) -> Option<State> {
+        let (mut state, annex, checks, analyses): (State, _, _, _) =
+            borsh::from_slice(bytes).ok()?;
+        state.call.annex = annex;
+        state.known.checks = checks;
+        state.analyses = analyses;
         Some(state)
     }
 

@@ -21,7 +21,7 @@
 //! earlier groups and other cells of the same answer.
 //!
 //! Where a hospital's parts are tiny, it can subtract those few patients too, and finds that none
-//! remain. So from protocol 3 on, that counts only if all hospitals have subtracted the same.
+//! remain. So that counts only if all hospitals have subtracted the same.
 //!
 //! With cell-key noise, a figure is hidden only if all hospitals gave too many versions of it.
 
@@ -34,9 +34,9 @@ use crate::rules::Rules;
 use crate::told::Told;
 
 /// The numbers of one figure.
-pub(super) const FINDINGS: usize = 11;
-/// Those that protocol 3 adds.
-const AGREEMENT: usize = 6;
+const FINDINGS: usize = 17;
+/// The place of the first of those that tell whether the hospitals have subtracted the same.
+const AGREEMENT: usize = 11;
 
 /// The guard's verdict on a figure.
 #[derive(Clone, Copy, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]
@@ -47,12 +47,8 @@ pub(super) struct Verdict {
     pub(super) is_fragile: bool,
 }
 
-pub(super) fn length(figures: &[Option<u64>], is_protocol_3: bool) -> usize {
-    figures.iter().flatten().count() * stride(is_protocol_3)
-}
-
-fn stride(is_protocol_3: bool) -> usize {
-    FINDINGS + if is_protocol_3 { AGREEMENT } else { 0 }
+pub(super) fn length(figures: &[Option<u64>]) -> usize {
+    figures.iter().flatten().count() * FINDINGS
 }
 
 /// A hospital's findings for its parts of the figures that have an identifier.
@@ -61,7 +57,6 @@ pub(super) fn write(
     parts: &[(String, People)],
     figures: &[Option<u64>],
     rules: Rules,
-    is_protocol_3: bool,
     random: &mut impl Rng,
 ) -> Vec<i128> {
     // A yes is a large random number, which covers the distances of the others.
@@ -69,7 +64,7 @@ pub(super) fn write(
     let (mut numbers, fewest) = (Vec::new(), rules.fewest);
     if rules.is_noisy() {
         let verdicts = told.forbids(parts, rules).into_iter();
-        return verdicts.flat_map(|forbids| vec![yes(!forbids); stride(is_protocol_3)]).collect();
+        return verdicts.flat_map(|forbids| vec![yes(!forbids); FINDINGS]).collect();
     }
     let ids = Vec::from_iter(figures.iter().flatten().copied());
     let compared = parts.iter().zip(told.compare(parts, &ids, rules));
@@ -80,6 +75,7 @@ pub(super) fn write(
             numbers.push(yes(distance >= fewest) + i128::from(distance));
         }
         let combination = i128::from(near.combination.unwrap_or(0) as u32);
+        let subtracted = i128::from(near.subtracted as u32);
         numbers.extend([
             yes(near.is_foreign),
             yes(near.is_near || near.is_fragile),
@@ -89,18 +85,13 @@ pub(super) fn write(
             yes(near.combination.is_none() || near.has_other_shares),
             combination,
             combination * combination,
+            subtracted,
+            subtracted * subtracted,
+            yes(near.adds_to_answer),
+            yes(near.follows_small),
+            yes(near.exposure == Exposure::New),
+            yes(near.exposure == Exposure::Safe),
         ]);
-        if is_protocol_3 {
-            let subtracted = i128::from(near.subtracted as u32);
-            numbers.extend([
-                subtracted,
-                subtracted * subtracted,
-                yes(near.adds_to_answer),
-                yes(near.follows_small),
-                yes(near.exposure == Exposure::New),
-                yes(near.exposure == Exposure::Safe),
-            ]);
-        }
     }
     numbers
 }
@@ -110,12 +101,11 @@ pub(super) fn read(
     figures: &[Option<u64>],
     rules: Rules,
     hospitals: usize,
-    is_protocol_3: bool,
     sum: &[i128],
 ) -> Vec<Verdict> {
     let (mut sums, fewest) = (Sums(sum), i128::from(rules.fewest));
     let mut verdict = || {
-        let found = sums.take(stride(is_protocol_3));
+        let found = sums.take(FINDINGS);
         if rules.is_noisy() {
             return Verdict { tells: found[0] == 0, is_fragile: false };
         }
@@ -128,10 +118,10 @@ pub(super) fn read(
         let follows = !is_independent && all_agree(9) && direct_distance >= fewest;
         let is_close = distance < fewest || is_foreign;
         let [adds_to_answer, follows_small, exposes_somewhere, is_safe_somewhere] =
-            std::array::from_fn(|at| is_protocol_3 && found[FINDINGS + 2 + at] != 0);
+            std::array::from_fn(|at| found[AGREEMENT + 2 + at] != 0);
         // Parts that are all empty or repeats need no subtraction.
         let may_conceal =
-            adds_to_answer && follows_small && direct_distance != 0 && !all_agree(FINDINGS);
+            adds_to_answer && follows_small && direct_distance != 0 && !all_agree(AGREEMENT);
         let isolates = uses_history && (i128::from(!may_conceal)..fewest).contains(&remainder);
         let tells = is_new && !follows && (isolates || is_close && (is_near || is_fragile));
         let exposes = is_new && exposes_somewhere && !is_safe_somewhere;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::cell;
 use medveil_deid_core::study::Prf;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_masks::Key;
 use medveil_privacy::{BudgetError, Spend};
 use medveil_run::TableColumns;
@@ -20,7 +20,7 @@ use super::call::{Ask, Call, keys};
 use super::numbers::Numbers;
 use super::ranks::Ranges;
 use super::{Member, Terms, last_round};
-use super::{cells, clipping, guard, lives, names, noisy, per_hospital, protocol_1, training};
+use super::{cells, clipping, guard, lives, names, noisy, per_hospital, training};
 use crate::cell_key::flatten::Contributions;
 use crate::counts::{Counts, grouped};
 use crate::design::Design;
@@ -41,7 +41,7 @@ use crate::variables::Variables;
 const DELTA: u64 = 100_000_000;
 
 fn foreign_call() -> JobError {
-    JobError::Protocol(term("the call does not belong to the query", "该请求不属于此查询"))
+    JobError::Protocol(phrase!("the call does not belong to the query", "该请求不属于此查询"))
 }
 
 /// A hospital in a job.
@@ -219,7 +219,7 @@ impl Hospital {
     ) -> Result<Vec<u8>, JobError> {
         let roster = self.terms.sorted(roster)?;
         if !roster.contains(&self.member()) {
-            return Err(JobError::Protocol(term(
+            return Err(JobError::Protocol(phrase!(
                 "this hospital is not in the list",
                 "该医院不在参与方名单中",
             )));
@@ -227,17 +227,14 @@ impl Hospital {
         let mut known: Memory = match memory.is_empty() {
             true => Memory::default(),
             false => borsh::from_slice(memory).map_err(|_| {
-                JobError::Protocol(term(
+                JobError::Protocol(phrase!(
                     "the hospital's saved state of the job is damaged",
                     "医院保存的任务状态已损坏",
                 ))
             })?,
         };
-        let call = Call::from_bytes(call).ok_or_else(foreign_call)?;
-        if call.in_protocol_1 && !protocol_1::suits_protocol_1(&self.study, self.terms.rules) {
-            return Err(foreign_call());
-        }
-        self.turn_to(call.analysis(), call.part)?;
+        let call = Call::from_bytes(call).ok_or(JobError::OtherProtocol)?;
+        self.turn_to(call.annex.analysis, call.part)?;
         if !call.belongs_to(&self.variables) || !(1..=last_round(&self.query)).contains(&call.round)
         {
             return Err(foreign_call());
@@ -252,8 +249,6 @@ impl Hospital {
             for ask in call.asks() {
                 numbers.extend(self.numbers(&call, ask, &roster, &mut known)?);
             }
-            let Terms { question, rules, .. } = &self.terms;
-            let numbers = protocol_1::narrow(&call, question, *rules, numbers);
             self.masks.mask(&round, &numbers, &mut known.masks)?
         };
         *memory = borsh::to_vec(&known).expect("whole numbers can be written to memory");
@@ -373,15 +368,15 @@ impl Hospital {
             }
             Ask::Survey(_) => self.survey(call, roster),
             Ask::PerHospital(_, design) => self.own_estimates(call, design, roster),
-            Ask::Noisy => self.noisy_table(call, memory),
-            Ask::Train(part, weights) => self.train(call, *part, weights, memory),
+            Ask::Noisy => self.noisy_table(memory),
+            Ask::Train(part, weights) => self.train(*part, weights, memory),
             Ask::Guard(figures) => {
                 let (parts, told) = (self.parts(call, figures)?, self.told(roster)?);
                 told.check()?;
                 self.was_below_minimum |= memory.compared.is_none() && parts.is_empty();
                 memory.compared = Some(told.answers() as u64);
                 let random = &mut self.masks.stream(&self.purpose(b"guard", call.round));
-                Ok(guard::write(&told, &parts, figures, rules, call.is_protocol_3(), random))
+                Ok(guard::write(&told, &parts, figures, rules, random))
             }
             Ask::Record { figures, is_held } => {
                 self.record_figures(call, (figures, *is_held), roster, memory)
@@ -414,18 +409,17 @@ impl Hospital {
         Ok(numbers.0)
     }
 
-    fn noisy_table(&self, call: &Call, memory: &mut Memory) -> Result<Vec<i128>, JobError> {
+    fn noisy_table(&self, memory: &mut Memory) -> Result<Vec<i128>, JobError> {
         let question = &self.terms.question;
         let privacy = question.privacy.as_ref().ok_or_else(foreign_call)?;
         let selection = Selection::new(question, &self.tables, &self.key)?;
         let random = &mut self.masks.stream(&self.purpose(b"noise", 1));
-        let layout = noisy::Layout::new(question, privacy, call.is_protocol_3());
-        self.account(call, 1, &[], layout.write(&self.tables, &selection, random)?, memory)
+        let layout = noisy::Layout::new(question, privacy);
+        self.account(1, &[], layout.write(&self.tables, &selection, random)?, memory)
     }
 
     fn train(
         &mut self,
-        call: &Call,
         part: u32,
         weights: &[f64],
         memory: &mut Memory,
@@ -440,10 +434,10 @@ impl Hospital {
         }
         let random = &mut self.masks.stream(&self.purpose(b"noise", part));
         let data = self.observations(&learning::predictors(&question).0)?;
-        let question = clipping::with_default(&question, call.is_protocol_3());
-        let counts_clipped = call.counts_clipped(&question);
+        let question = clipping::with_default(&question);
+        let counts_clipped = clipping::counts_clipped(&question);
         let numbers = training::write(&question, data, (&*step, weights), counts_clipped, random)?;
-        self.account(call, part, weights, numbers, memory)
+        self.account(part, weights, numbers, memory)
     }
 
     /// Adds the figures to the history, or replies that they must be compared again.
@@ -493,7 +487,6 @@ impl Hospital {
     /// Lets the numbers of a part with noise pass once, within the budget.
     fn account(
         &self,
-        call: &Call,
         part: u32,
         weights: &[f64],
         numbers: Vec<i128>,
@@ -502,13 +495,12 @@ impl Hospital {
         let Some((epsilon, delta)) = self.terms.question.spend() else { return Ok(numbers) };
         let bytes: Vec<[u8; 16]> = numbers.iter().map(|number| number.to_le_bytes()).collect();
         let asked: Vec<[u8; 8]> = weights.iter().map(|weight| weight.to_le_bytes()).collect();
-        // The protocols bound a patient differently, so a change of protocol is another request.
-        let purpose: &[u8] = if call.is_protocol_3() { b"noised/3" } else { b"noised" };
-        let noised = (part, self.key.tag(&[purpose, asked.as_flattened(), bytes.as_flattened()]));
+        let noised =
+            (part, self.key.tag(&[b"noised/3", asked.as_flattened(), bytes.as_flattened()]));
         // The same noise on other numbers would show their difference. Other weights are refused in
         // any case, since an answer would tell that they change nothing for these patients.
         if part <= memory.noised.0 && noised != memory.noised {
-            return Err(JobError::Protocol(term(
+            return Err(JobError::Protocol(phrase!(
                 "the noise of this round has been used",
                 "本轮的噪声已被使用",
             )));
@@ -624,8 +616,10 @@ impl Hospital {
     /// The observations, if the call has all their groups.
     fn named(&mut self, call: &Call) -> Result<&Observations, JobError> {
         let data = self.observations(&call.amounts)?;
-        let problem =
-            term("the data have changed since the groups were agreed", "商定分组后数据发生了变化");
+        let problem = phrase!(
+            "the data have changed since the groups were agreed",
+            "商定分组后数据发生了变化"
+        );
         data.fits(&call.names).then_some(data).ok_or(JobError::Protocol(problem))
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use medveil_deid_core::utility::Lifetime;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_masks::Bag;
 
 use super::numbers::impossible_sum;
@@ -33,7 +33,7 @@ pub(super) fn bag(census: &Census) -> Result<Bag, JobError> {
         ..=MOST_PATIENTS => {
             Ok(Bag { keys: census.patients.min(8000) as u32, longest: 11, salt: 0 })
         }
-        _ => Err(JobError::TooLarge(term(
+        _ => Err(JobError::TooLarge(phrase!(
             "survival has more than 20 million patients",
             "生存分析的患者超过 2000 万",
         ))),
@@ -48,7 +48,7 @@ pub(super) fn fill(bag: Bag, lives: &[Lifetime]) -> Result<Vec<i128>, JobError> 
         *counts.entry([&time[..], &[u8::from(*event)], &group].concat()).or_default() += 1;
     }
     bag.fill(&counts).ok_or_else(|| {
-        JobError::Protocol(term("the call does not belong to the query", "该请求不属于此查询"))
+        JobError::Protocol(phrase!("the call does not belong to the query", "该请求不属于此查询"))
     })
 }
 

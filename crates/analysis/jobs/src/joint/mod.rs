@@ -28,8 +28,7 @@
 //! | steps of gradient descent | learning | `training` |
 //! | each hospital records what is told | all without noise | `guard` |
 //!
-//! This is protocol 3. Protocol 2, of the previews of 0.3, lacks the survey, the implied cells and
-//! studies. `protocol_1` translates these rounds for hospitals that still run Medveil 0.2.
+//! Hospitals upgrade one at a time, so the bytes of calls, replies and states are pinned by a test.
 //!
 //! # What the combiner sees
 //! The sums over all hospitals, **before** the rules of disclosure. So it must not be the
@@ -47,7 +46,6 @@ mod names;
 mod noisy;
 mod numbers;
 pub(crate) mod per_hospital;
-mod protocol_1;
 mod ranks;
 mod screening;
 mod survey;
@@ -59,9 +57,8 @@ use std::collections::BTreeMap;
 use borsh::{BorshDeserialize, BorshSerialize};
 pub use combiner::{Combiner, Progress};
 pub use hospital::Hospital;
-use medveil_errors::term;
+use medveil_errors::phrase;
 pub use medveil_masks::is_public_key;
-pub use protocol_1::{is_current_call, is_state_of_protocol_1, suits_protocol_1};
 use serde::Serialize;
 
 use crate::answer::Answer;
@@ -163,7 +160,7 @@ pub fn run_releasing(
         match combiner.combine(&replies)? {
             Progress::Next => {}
             Progress::Lied(_) => {
-                return Err(JobError::Protocol(term("the masks do not cancel", "掩码未能抵消")));
+                return Err(JobError::Protocol(phrase!("the masks do not cancel", "掩码未能抵消")));
             }
             Progress::Done(answer) => return Ok(*answer),
         }
@@ -181,7 +178,7 @@ impl Terms {
         roster.sort_by(|one, other| one.name.cmp(&other.name));
         match roster.windows(2).any(|pair| pair[0].name == pair[1].name) {
             true => {
-                Err(JobError::Protocol(term("two hospitals have the same name", "两家医院同名")))
+                Err(JobError::Protocol(phrase!("two hospitals have the same name", "两家医院同名")))
             }
             false => Ok(roster),
         }
@@ -197,6 +194,6 @@ fn last_round(analysis: &Query) -> u32 {
 pub(crate) fn check_noise(question: &Question, privacy: &Privacy) -> Result<(), JobError> {
     match question.kind {
         Kind::Learning => training::sampler(question).map(drop),
-        _ => noisy::Layout::new(question, privacy, false).samplers().map(drop),
+        _ => noisy::Layout::new(question, privacy).samplers().map(drop),
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use medveil_cohort::value::meaning;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_masks::Bag;
 
 use super::numbers::impossible_sum;
@@ -33,7 +33,7 @@ pub(super) fn fill<'a>(
             }
         }
     }
-    let problem = term(
+    let problem = phrase!(
         "the name of a group is longer than 121 bytes; use `first`",
         "分组名称超过 121 字节；请使用 `first`",
     );

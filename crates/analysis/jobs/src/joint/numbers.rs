@@ -1,7 +1,7 @@
 //! Counts, amounts and groups of patients as whole numbers that can be added, and back.
 
 use medveil_deid_core::study::Prf;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_masks::fixed::{Format, REAL, WIDE};
 use sha2::{Digest, Sha256};
 
@@ -18,7 +18,7 @@ pub(super) const PEOPLE: usize = 4 + APART;
 pub(super) const SPREAD: usize = 2 * REAL.numbers;
 
 pub(super) fn impossible_sum() -> JobError {
-    JobError::Protocol(term(
+    JobError::Protocol(phrase!(
         "a sum is impossible: a hospital has sent false figures",
         "合计值不可能成立：有医院发送了错误的数字",
     ))

@@ -4,7 +4,7 @@
 //! the result into its own part of one masked sum. If one hospital cannot, there is no answer: the
 //! joint estimate and those of the others would reveal its estimate.
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 
 use super::Member;
 use crate::census::Census;
@@ -61,7 +61,7 @@ pub(super) fn write(
     };
     let (status, own) = match fit() {
         Ok(fitted) => (FITTED, fitted.coefficients(&variables)),
-        Err(JobError::Disclosure(_)) => (DISCLOSIVE, Vec::new()),
+        Err(JobError::Disclosure(_) | JobError::Doubted(_)) => (DISCLOSIVE, Vec::new()),
         Err(JobError::Singular) => (SINGULAR, Vec::new()),
         Err(JobError::Question { .. }) => (UNSUITABLE, Vec::new()),
         Err(error) => return Err(error),
@@ -88,7 +88,7 @@ pub(super) fn read(
                 let present = all.map(coefficient).filter(|one| one.standard_error > 0.0);
                 return Ok((member.name.clone(), present.collect()));
             }
-            DISCLOSIVE => JobError::Disclosure(term(
+            DISCLOSIVE => JobError::Disclosure(phrase!(
                 "its own estimates would reveal too few patients; simplify the model, or leave \
                  out this hospital or `per-hospital`",
                 "该医院单独的估计值涉及患者过少；请简化模型，或去掉该医院或 `per-hospital`",
@@ -96,7 +96,7 @@ pub(super) fn read(
             SINGULAR => JobError::Singular,
             _ => JobError::question(
                 "model.per-hospital",
-                term(
+                phrase!(
                     "it lacks a reference level, or its own weights are extreme or do not converge",
                     "该医院缺少参照水平，或其权重过于极端、不收敛",
                 ),
@@ -128,7 +128,7 @@ pub(crate) fn check_count(variables: &Variables, hospitals: usize) -> Result<(),
     if variables.options.per_hospital && hospitals < 2 {
         return Err(JobError::question(
             "model.per-hospital",
-            term("it needs at least two hospitals", "至少需要两家医院"),
+            phrase!("it needs at least two hospitals", "至少需要两家医院"),
         ));
     }
     Ok(())

@@ -74,11 +74,11 @@ impl Part {
             | QuestionError::TooLarge(_)
             | QuestionError::Memory { .. }
             | QuestionError::Overflow => JobFault::TooLarge,
-            QuestionError::Protocol(_) => JobFault::BadMessage,
+            QuestionError::Protocol(_) | QuestionError::OtherProtocol => JobFault::BadMessage,
             QuestionError::TooFewHospitals { .. } => JobFault::FewHospitals,
-            QuestionError::Disclosure(_) | QuestionError::ToldTooMuch { .. } => {
-                JobFault::Disclosure
-            }
+            QuestionError::Disclosure(_)
+            | QuestionError::Doubted(_)
+            | QuestionError::ToldTooMuch { .. } => JobFault::Disclosure,
             QuestionError::Singular => JobFault::NoSolution,
             QuestionError::Told(_) | QuestionError::Counting(_) | QuestionError::Data(_) => {
                 JobFault::Source

@@ -18,7 +18,6 @@
 //! | `join` | the terms and keys of an attempt |
 //! | `records` | the copy of consenting patients' records, and what a query may read of it |
 //! | `rounds` | shares and their sum |
-//! | `versions` | hospitals that still run Medveil 0.2 |
 //! | `review` | doubted answers, which people release or refuse |
 //! | `history` | the noise key, and what each recipient has asked and been told |
 //! | `seal` | messages that only their readers can open |
@@ -39,7 +38,6 @@ mod review;
 mod rounds;
 mod seal;
 mod sums;
-mod versions;
 
 use medveil_ledger::action::{DestructionAttest, JobClose, JobDrop};
 use medveil_ledger::state::account::Account;

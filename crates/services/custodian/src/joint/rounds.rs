@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use medveil_deid_core::detect::Language;
-use medveil_jobs::joint::{Combiner, Hospital, Member, Progress, Terms, is_state_of_protocol_1};
+use medveil_jobs::joint::{Combiner, Hospital, Member, Progress, Terms};
 use medveil_jobs::{Answer, Query};
 use medveil_ledger::action::{Combined, JobCombine, JobShare};
 use medveil_ledger::state::job::JobFault;
@@ -142,16 +142,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (roster, secrets) = (part.roster(), self.secrets(part)?);
         let combiner = part.job.combiner.ok_or(Stop::Later)?;
         let call = match part.job.call {
-            None => self.first_call(self.new_combiner(part, &roster)?, combiner)?,
+            None => self.new_combiner(part, &roster)?.call(),
             Some(message) => {
                 let sealed = self.message(part, combiner, message)?;
                 let call = part.place(CALL, round).open(&sealed, &secrets.reader());
                 call.ok_or(Stop::Needs(combiner))?.to_vec()
             }
         };
-        if self.is_obsolete(part, &call, combiner)? {
-            return self.post_share(part, combiner, &[]);
-        }
         let mut hospital = match kept.take() {
             Some((of, hospital)) if of == attempt => hospital,
             _ => self.hospital(part, terms, query, &secrets.mask)?,
@@ -166,18 +163,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.note_small(part.id, part.grant.request.organisation, secrets.joined.cohort_at)?;
         }
         *kept = Some((attempt, hospital));
-        self.post_share(part, combiner, &reply)
-    }
 
-    /// Seals a reply to the combiner.
-    fn post_share(
-        &self,
-        part: &Part,
-        combiner: OrganisationId,
-        reply: &[u8],
-    ) -> Result<Action, Stop> {
-        let (attempt, round) = (part.job.attempt, part.job.round);
-        let sealed = part.place(SHARE, round).seal(reply, [part.job.joined[&combiner].seal])?;
+        let sealed = part.place(SHARE, round).seal(&reply, [part.job.joined[&combiner].seal])?;
         let message = part.write_message(round, &sealed)?.ok_or(Stop::Leave(JobFault::TooLarge))?;
         remove(&part.folder.round(attempt, round - 1))?;
         self.interrupt.at(Point::Made)?;
@@ -188,12 +175,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(super) fn combine(&self, part: &Part) -> Result<Action, Stop> {
         let (attempt, round) = (part.job.attempt, part.job.round);
         let (terms, query) = self.terms_of(part)?;
-        let mut is_taken_over = false;
         let mut combiner = match part.job.call {
             None => self.new_combiner(part, &part.first_roster())?,
             Some(call) => {
                 let state = read(&part.state(round, call))?.ok_or(Stop::Leave(JobFault::Source))?;
-                is_taken_over = is_state_of_protocol_1(&state) && terms.question.privacy.is_none();
                 Combiner::resume(terms.clone(), query, &state)
                     .map_err(|error| part.leave(&error))?
             }
@@ -201,16 +186,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (roster, mut gone) = (part.roster(), combiner.roster().to_vec());
         gone.retain(|member| !roster.contains(member));
         let progress = match gone.is_empty() {
-            true if is_taken_over => Ok(self.begin_again(part, &mut combiner)?),
-            true => match combiner.combine(&self.replies(part)?) {
-                // Without a call, hospitals of 0.2 have answered in their own protocol.
-                Ok(Progress::Lied(_))
-                    if part.job.call.is_none() && self.admits_version_0_2()? =>
-                {
-                    Ok(self.begin_again(part, &mut combiner)?)
-                }
-                progress => progress,
-            },
+            true => combiner.combine(&self.replies(part)?),
             // The masks of this round would not cancel, so it is called again.
             false => {
                 gone.iter().try_for_each(|of| combiner.leave(&of.name)).map(|()| Progress::Next)
@@ -224,6 +200,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }),
             Ok(Progress::Done(answer)) => part.answer(&terms, *answer)?,
             Ok(Progress::Lied(names)) => {
+                tracing::warn!(
+                    job = %part.id,
+                    hospitals = ?names,
+                    "shares do not fit the call; if a hospital runs an earlier version of Medveil, \
+                     upgrade it and submit the query again"
+                );
                 let mut all = part.job.hospitals.keys();
                 match all.find(|hospital| names.iter().any(|name| name == hospital.as_str())) {
                     Some(liar) => return Err(Stop::Blame(*liar)),
@@ -239,11 +221,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The combiner before the first round. Every hospital derives the first call from it.
     fn new_combiner(&self, part: &Part, roster: &[Member]) -> Result<Combiner, Stop> {
         let (terms, query) = self.terms_of(part)?;
-        let mut combiner = Combiner::for_query(terms, query, roster);
-        if self.admits_previews(part)? {
-            combiner = combiner.and_then(Combiner::in_protocol_2);
-        }
-        let combiner = combiner.map_err(|error| part.leave(&error))?;
+        let combiner =
+            Combiner::for_query(terms, query, roster).map_err(|error| part.leave(&error))?;
         Ok(if self.can_hold()? { combiner.holding() } else { combiner })
     }
 

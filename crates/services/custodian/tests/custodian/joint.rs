@@ -41,8 +41,6 @@ const MODEL: &str = "kind = 'regression'\ntitle = 't'\nfrom = 'visits'\n\
 struct Post {
     home: PathBuf,
     chain: Rc<RefCell<Chain>>,
-    /// The members that pass for version 0.2.
-    old: Rc<RefCell<Vec<OrganisationId>>>,
 }
 
 impl Vault for Post {
@@ -52,10 +50,6 @@ impl Vault for Post {
 
     fn destroy(&self, _: CustodyId) -> Result<(), VaultError> {
         panic!("a job has nothing in custody");
-    }
-
-    fn runs_version_0_2(&self, member: OrganisationId) -> bool {
-        self.old.borrow().contains(&member)
     }
 
     fn message(
@@ -102,7 +96,7 @@ impl Study {
     fn on(chain: Chain, hospitals: u8, plan: AnswerPlan) -> Study {
         let home = tempfile::tempdir().unwrap();
         let chain = Rc::new(RefCell::new(chain));
-        let post = Post { home: home.path().into(), chain, old: Rc::default() };
+        let post = Post { home: home.path().into(), chain };
         let (contract, id) = (ContractId([0; 32]), RequestId([0; 32]));
         let (keepers, hook, datasets) = Default::default();
         let mut study = Study { _home: home, post, keepers, hook, datasets, contract, id };
@@ -289,20 +283,29 @@ fn hospitals_count_those_who_have_not_objected_and_destroy_their_working_data() 
 }
 
 #[test]
-fn a_job_outlasts_the_upgrade_of_its_hospitals() {
+fn a_job_is_answered_before_the_members_adopt_new_ledger_rules() {
     let mut study = Study::on(Chain::under_rules_2(), 3, AnswerPlan::Exact(RULES));
-    // Each takes the others for old, so their first shares do not fit the combiner's call.
-    *study.post.old.borrow_mut() = (1..=3).map(member).collect();
     study.submit(BY_SEX);
     assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
-    assert!(study.job().dropped.is_empty());
-
     study.submit(MODEL);
-    (0..6).for_each(|_| study.turn());
-    assert_eq!((study.job().round, study.job().shares.len()), (1, 1));
-    study.post.old.borrow_mut().clear();
     assert_eq!(study.answer()["patients"], 120);
-    assert!(study.job().dropped.is_empty());
+}
+
+#[test]
+fn a_job_whose_state_is_of_an_earlier_protocol_begins_again_without_its_combiner() {
+    let mut study = Study::new(4, RULES);
+    study.submit(BY_SEX);
+    study.until(|job| job.round == 2);
+    let job = study.job();
+    let (combiner, call) = (job.combiner.unwrap(), job.call.unwrap());
+    let folder = study.post.home.join(combiner.as_str());
+    let path = folder.join(format!("custodian/jobs/{}/1/2/combiner-{call}", study.id));
+    let mut state = std::fs::read(&path).unwrap();
+    state[..18].copy_from_slice(b"medveil-combiner/2");
+    std::fs::write(&path, state).unwrap();
+
+    assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
+    assert_eq!(study.job().dropped, [(combiner, JobFault::BadMessage)].into());
 }
 
 #[test]

@@ -50,7 +50,7 @@ impl Combiner {
         let terms = Terms { question: query.question.clone(), ..self.terms.clone() };
         let Combiner { terms, mut state, .. } = Combiner::for_query(terms, query, self.roster())?;
         state.call.round = self.round();
-        state.call.annex.get_or_insert_default().analysis = finished.len() as u8;
+        state.call.annex.analysis = finished.len() as u8;
         (state.left, state.review) = (self.state.left.clone(), self.state.review.clone());
         state.analyses = finished;
         *self = Combiner::with_state(terms, self.study.clone(), state)?;

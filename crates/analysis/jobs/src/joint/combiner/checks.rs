@@ -1,7 +1,7 @@
-//! The rounds that compare an answer with the history, and those that protocol 3 adds to them.
+//! The rounds that compare an answer with the history, and those that check what it implies.
 //!
-//! Requests that do not depend on each other share a round, so the added checks cost a regression
-//! no round.
+//! Requests that do not depend on each other share a round, so these checks cost a regression no
+//! round of their own.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -17,7 +17,7 @@ use crate::joint::{guard, lives};
 use crate::people::People;
 use crate::question::Kind;
 
-/// The intermediate results that only protocol 3 has.
+/// The intermediate results of the checks.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Checks {
     pub(super) survey: Survey,
@@ -31,7 +31,7 @@ pub(super) struct Checks {
 }
 
 impl Combiner {
-    /// The requests of a round in protocol 3, given the first thing that is not known.
+    /// The requests of a round, given the first thing that is not known.
     pub(super) fn with_checks(&mut self, mut first: Ask) -> Result<Vec<Ask>, JobError> {
         let is_exact = !self.terms.rules.is_noisy();
         if matches!(first, Ask::Cells | Ask::Census) {
@@ -115,8 +115,7 @@ impl Combiner {
         sum: &[i128],
     ) -> Result<(), JobError> {
         let (rules, state) = (self.terms.rules, &mut self.state);
-        let mut verdicts =
-            guard::read(ids, rules, state.roster.len(), state.call.is_protocol_3(), sum);
+        let mut verdicts = guard::read(ids, rules, state.roster.len(), sum);
         let (printed, cells) = verdicts.split_at_mut(state.known.figures.len());
         let published = state.known.published().into_iter();
         let implied = &mut state.known.checks.implied;

@@ -1,6 +1,6 @@
 //! The [parts](Query::part) of a query, which the combiner answers one after another.
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 
 use super::{Combiner, State};
 use crate::answer::Answer;
@@ -11,13 +11,13 @@ use crate::table_one;
 use crate::variables::Variables;
 
 pub(super) fn no_part() -> JobError {
-    JobError::Protocol(term("the query has no such part", "查询中没有该部分"))
+    JobError::Protocol(phrase!("the query has no such part", "查询中没有该部分"))
 }
 
 impl Combiner {
     /// The combiner of the part that a state belongs to.
     pub(super) fn with_state(terms: Terms, study: Query, state: State) -> Result<Self, JobError> {
-        let query = study.analyses()?.into_iter().nth(state.call.analysis().into());
+        let query = study.analyses()?.into_iter().nth(state.call.annex.analysis.into());
         let query = query.ok_or_else(no_part)?;
         let part = query.part(state.call.part.into()).ok_or_else(no_part)?;
         let variables = Variables::over(&part, state.roster.len());
@@ -46,7 +46,7 @@ impl Combiner {
         let Combiner { terms, mut state, .. } = Combiner::for_query(terms, part, self.roster())?;
         (state.call.round, state.call.part) = (self.round(), finished.len() as u8);
         state.call.units = self.state.call.units.take();
-        state.call.annex = self.state.call.annex.take();
+        state.call.annex = std::mem::take(&mut self.state.call.annex);
         state.analyses = std::mem::take(&mut self.state.analyses);
         state.known.profile = self.state.known.profile.take().filter(|_| !finished.is_empty());
         (state.left, state.finished) = (self.state.left.clone(), finished);

@@ -36,18 +36,13 @@ impl Combiner {
             let tabulation = state.tabulation(&self.part, *rules)?;
             let shown = (0..known.figures.len()).filter(|figure| known.figures[*figure].is_some());
             recorded.extend(shown.map(|figure| tabulation.entry(figure).1.count));
-            let mut table = known.table.table(&tabulation);
-            table.is_distorted &= state.call.is_protocol_3();
-            table.answer(&self.query, *rules, &state.review)?
+            known.table.table(&tabulation).answer(&self.query, *rules, &state.review)?
         } else {
             self.model()?.answer(&self.query, *rules)
         };
 
         let hospitals = state.roster.iter().map(|member| member.name.clone()).collect();
         answer.joint = Some(Joint { hospitals, left: state.left.clone(), rounds: self.round() });
-        if !state.call.is_protocol_3() {
-            return Ok(answer);
-        }
         if let Some(census) = &known.census {
             known.checks.survey.annotate(&mut answer, question, &state.roster, census.seed);
             recorded.extend(census.groups.iter().flatten().chain([&census.patients]));
@@ -58,22 +53,18 @@ impl Combiner {
 
     fn private_table(&self, privacy: &Privacy, sum: &[i128]) -> Result<Answer, JobError> {
         let (Terms { question, rules, .. }, state) = (&self.terms, &self.state);
-        let layout = Layout::new(question, privacy, state.call.is_protocol_3());
-        let (hospitals, excess) = (state.roster.len(), self.excess_noise()?);
-        let mut noise = privacy.noise(layout.samplers()?.cell[0], 1.0, hospitals);
-        noise.count_sd *= excess;
-        let table = layout.read(sum, hospitals as f64 * excess * excess, *rules)?;
+        let layout = Layout::new(question, privacy);
+        let hospitals = state.roster.len();
+        let noise = privacy.noise(layout.samplers()?.cell[0], 1.0, hospitals);
+        let table = layout.read(sum, hospitals as f64, *rules)?;
         Ok(Answer { noise: Some(noise), ..table.answer(&self.query, *rules, &state.review)? })
     }
 
     fn trained(&self, training: &Training) -> Result<Answer, JobError> {
-        let (State { known, call, roster, review, .. }, rules) = (&self.state, self.terms.rules);
-        let question = &clipping::with_default(&self.terms.question, call.is_protocol_3());
+        let (State { known, roster, review, .. }, rules) = (&self.state, self.terms.rules);
+        let question = &clipping::with_default(&self.terms.question);
         let patients = known.census.as_ref().map(|census| census.patients);
         let (model, mut noise) = training.model(question, rules, (roster.len(), patients))?;
-        if let Some(noise) = &mut noise {
-            noise.count_sd *= self.excess_noise()?;
-        }
         let convergence = Some(training.convergence(question, noise.as_ref()));
 
         let (clipped, noise_sd) =
@@ -107,13 +98,5 @@ impl Combiner {
             estimation: known.estimation.as_ref(),
             hospitals,
         })
-    }
-
-    /// A factor on the noise. Which hospitals added the larger noise of 0.2 is unknown, so in its
-    /// protocol this is an upper bound.
-    fn excess_noise(&self) -> Result<f64, JobError> {
-        let privacy =
-            self.terms.question.privacy.as_ref().filter(|_| self.state.call.in_protocol_1);
-        privacy.map_or(Ok(1.0), Privacy::excess_of_0_2)
     }
 }

@@ -73,7 +73,7 @@ impl Hospital {
     }
 
     pub(super) fn implied(&mut self, call: &Call) -> Result<Entries, JobError> {
-        let plan = &call.annex.as_ref().ok_or_else(foreign_call)?.plan;
+        let plan = &call.annex.plan;
         let (key, question) = (cache_key(call, plan), self.terms.question.clone());
         if self.implied.key != key {
             let mut entries = if question.kind == Kind::Table {
@@ -109,6 +109,6 @@ impl Hospital {
 }
 
 fn cache_key(call: &Call, more: &impl BorshSerialize) -> Vec<u8> {
-    borsh::to_vec(&(call.analysis(), call.part, &call.amounts, &call.names, more))
+    borsh::to_vec(&(call.annex.analysis, call.part, &call.amounts, &call.names, more))
         .expect("every number of a call is finite")
 }

@@ -80,17 +80,11 @@ impl Layout<'_> {
     ///
     /// INVARIANT: `draw` depends on this patient alone, so nobody else changes the choice.
     fn bound(&self, mut records: Vec<Record>, draw: impl Fn(usize) -> u64) -> (Vec<Record>, bool) {
-        if self.is_sampled {
-            // Sorting first makes the shuffle independent of the order of the rows.
-            records
-                .sort_by(|one, other| one.partial_cmp(other).unwrap_or(std::cmp::Ordering::Equal));
-            for step in 0..self.records.min(records.len() - 1) {
-                let chosen = step + (draw(step) % (records.len() - step) as u64) as usize;
-                records.swap(step, chosen);
-            }
-        } else {
-            let first = records[0].cell;
-            records.retain(|record| record.cell == first);
+        // Sorting first makes the shuffle independent of the order of the rows.
+        records.sort_by(|one, other| one.partial_cmp(other).unwrap_or(std::cmp::Ordering::Equal));
+        for step in 0..self.records.min(records.len() - 1) {
+            let chosen = step + (draw(step) % (records.len() - step) as u64) as usize;
+            records.swap(step, chosen);
         }
 
         let dropped = records.split_off(self.records.min(records.len()));
@@ -152,7 +146,7 @@ mod tests {
                  privacy = {{ epsilon = 1, records = {records} }}"
             );
             let question = Question::parse(&text).unwrap();
-            let layout = Layout::new(&question, question.privacy.as_ref().unwrap(), true);
+            let layout = Layout::new(&question, question.privacy.as_ref().unwrap());
             let samplers = layout.samplers().unwrap();
             let all = (0..48).map(|at| Record { cell: at % 12, places: vec![Some(9.0)] });
             let (kept, _) = layout.bound(all.collect(), |step| 19 * step as u64);

@@ -9,8 +9,6 @@
 //!    which a patient is in one bin of one cell;
 //! 2. the patients of each total, if one can be in several cells. Other totals are sums of cells;
 //! 3. the patients whom the bounds affect. This count spends a tenth of epsilon.
-//!
-//! Before protocol 3 there is only the first part, and a patient counts in their first cell alone.
 
 mod bounding;
 mod reading;
@@ -32,8 +30,6 @@ const BINS: usize = 32;
 pub(super) struct Layout<'a> {
     question: &'a Question,
     privacy: &'a Privacy,
-    /// Whether a patient's records are chosen at random, as from protocol 3 on.
-    is_sampled: bool,
     /// For each column the declared groups, then that of missing values.
     names: Vec<Vec<Option<String>>>,
     cells: Vec<Key>,
@@ -51,17 +47,17 @@ pub(super) struct Samplers {
 }
 
 impl<'a> Layout<'a> {
-    pub(super) fn new(question: &'a Question, privacy: &'a Privacy, is_sampled: bool) -> Self {
+    pub(super) fn new(question: &'a Question, privacy: &'a Privacy) -> Self {
         let groups = question.by.iter().map(|by| declared(by).into_iter().chain([String::new()]));
         let names: Vec<Vec<_>> = groups.map(|names| names.map(Some).collect()).collect();
         let records = privacy.records.unwrap_or(1) as usize;
         let keys = totals::cells(&Vec::from_iter(names.iter().map(Vec::len)));
         let (mut totals, cells): (Vec<_>, _) =
             keys.into_iter().partition(|key| key.contains(&None));
-        if !is_sampled || records == 1 {
+        if records == 1 {
             totals.clear();
         }
-        Layout { question, privacy, is_sampled, names, cells, totals, records }
+        Layout { question, privacy, names, cells, totals, records }
     }
 
     pub(super) fn length(&self) -> usize {
@@ -117,7 +113,7 @@ impl<'a> Layout<'a> {
     /// The part of it for the count of affected patients. The bounds do not affect a bare count.
     fn reserved(&self) -> u64 {
         let has_bounds = self.question.by.len() + self.question.measure.len() > 0;
-        if self.is_sampled && has_bounds { self.epsilon() / 10 } else { 0 }
+        if has_bounds { self.epsilon() / 10 } else { 0 }
     }
 
     /// The index in a cell of the first of a measure's three sums.

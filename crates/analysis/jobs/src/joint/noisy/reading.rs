@@ -42,8 +42,7 @@ impl Layout<'_> {
         let variances = Vec::from_iter(samplers.cell.iter().map(|noise| draws * noise.variance()));
         let all = self.with_margins(sum, &variances);
 
-        let (mut notes, mut is_distorted) =
-            (vec![Note::bounded(self.records, self.is_sampled)], false);
+        let (mut notes, mut is_distorted) = (vec![Note::bounded(self.records)], false);
         if let (Some(noise), Some(total)) = (samplers.affected, all.values().next()) {
             let affected = sum[self.length() - 1] as f64;
             let at_least = affected - BEYOND_NOISE * (draws * noise.variance()).sqrt();

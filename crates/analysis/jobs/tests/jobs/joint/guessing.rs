@@ -114,7 +114,7 @@ impl Trial<'_> {
                 self.history.iter().for_each(|_| told.add(&answer).unwrap());
                 serde_json::to_value(&answer.found).unwrap()
             }
-            Err(JobError::Disclosure(_)) => Value::Null,
+            Err(JobError::Disclosure(_) | JobError::Doubted(_)) => Value::Null,
             Err(error) => panic!("{error}"),
         }
     }

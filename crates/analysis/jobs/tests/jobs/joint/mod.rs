@@ -17,7 +17,7 @@ mod sequences;
 mod simplex;
 mod studies;
 mod tables;
-mod versions;
+mod wire;
 
 use std::cell::Cell as Counter;
 use std::collections::BTreeMap;

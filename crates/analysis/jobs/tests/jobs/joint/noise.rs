@@ -23,7 +23,7 @@ fn learning(settings: &str, privacy: &str) -> Question {
 }
 
 #[test]
-fn in_protocol_2_a_patient_counts_in_one_cell_with_few_records_and_amounts_in_their_range() {
+fn a_patient_counts_with_few_records_and_amounts_in_their_range() {
     let others = (0..90_usize).map(|n| (n % 3, format!("P{n:07},{},10", ["A", "B", "X"][n / 30])));
     let his = (0..500_usize).map(|n| (0, format!("P9999999,{},100000", ["A", "B"][n % 2])));
     let hospitals = Hospitals::new("patient_id,ward,cost", others.chain(his));
@@ -34,14 +34,13 @@ fn in_protocol_2_a_patient_counts_in_one_cell_with_few_records_and_amounts_in_th
         "privacy = { epsilon = 1000000, records = 2 }",
     ];
     let question = question("table", &parts);
-    let answer = hospitals.ask_in_protocol_2(&question);
+    let answer = hospitals.ask(&question).unwrap();
     let cells = &json(&answer)["cells"];
     let counts = |at: usize| [&cells[at]["patients"], &cells[at]["records"]].map(Value::as_u64);
-    assert_eq!(
-        [0, 1, 2, 4].map(counts),
-        [[91, 92], [31, 32], [30, 30], [30, 30]].map(|of| of.map(Some))
-    );
-    assert!((cells[1]["measures"]["cost"]["mean"].as_f64().unwrap() - 340.0 / 32.0).abs() < 1e-3);
+    assert_eq!([0, 4].map(counts), [[91, 92], [30, 30]].map(|of| of.map(Some)));
+    // His two records are chosen at random, so each may be in either ward.
+    assert_eq!(counts(1)[1].unwrap() + counts(2)[1].unwrap(), 62);
+    assert!((cells[0]["measures"]["cost"]["mean"].as_f64().unwrap() - 940.0 / 92.0).abs() < 1e-3);
     assert_eq!((&cells[3]["by"][0], &cells[3]["hidden"]), (&"never".into(), &"few".into()));
     assert!(answer.to_html(&question, Language::En).contains("discrete Laplace"));
 }

@@ -231,7 +231,7 @@ fn play(seed: u64, count: usize, rules: Rules, remember: bool) -> [usize; 3] {
         let selected =
             conditions.fold([1; TYPES], |all, test| within(all, &test.column, Some(&test.is[0])));
         let answer = match implied::ask(&hospitals, &question) {
-            Err(JobError::Disclosure(_)) => continue,
+            Err(JobError::Disclosure(_) | JobError::Doubted(_)) => continue,
             answer => answer.unwrap(),
         };
         log.extend([question.in_words().en, "\n".to_owned(), answer.to_csv()]);
