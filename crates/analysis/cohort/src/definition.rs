@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_errors::{phrase, term};
+use medveil_errors::phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::error::CohortError;
@@ -113,7 +113,7 @@ impl AnalysisSet {
             if count > limit {
                 return Err(CohortError::invalid(
                     name,
-                    String::from(phrase!("at most {limit} are allowed", "最多允许 {limit} 项")),
+                    phrase!("at most {limit} are allowed", "最多允许 {limit} 项"),
                 ));
             }
         }
@@ -121,7 +121,7 @@ impl AnalysisSet {
         if !self.tables.get(&self.from).is_some_and(|table| table.filters.is_empty()) {
             return Err(CohortError::invalid(
                 "from",
-                term(
+                phrase!(
                     "it must name one of `tables` without `where`",
                     "须为 `tables` 中不带 `where` 的一张表",
                 ),
@@ -137,7 +137,7 @@ impl AnalysisSet {
             if table.filters.values().any(Vec::is_empty) {
                 return Err(CohortError::invalid(
                     name,
-                    term("`where` needs at least one value", "`where` 至少需要一个取值"),
+                    phrase!("`where` needs at least one value", "`where` 至少需要一个取值"),
                 ));
             }
         }
@@ -189,16 +189,16 @@ impl Variable {
             || levels.iter().any(|text| !(1..=80).contains(&text.len()) || text == MISSING_LEVEL)
             || self.levels.iter().any(|level| level.0.len() > 80)
         {
-            term(
+            phrase!(
                 "`levels` are up to 256 distinct values of up to 80 bytes, and none means missing",
                 "`levels` 最多 256 个互不相同的取值，每个至多 80 字节，且不能表示缺失",
             )
         } else if self.fill.is_some() && self.missing.is_some() {
-            term("use only one of `missing` and `fill`", "`missing` 和 `fill` 只能用其一")
+            phrase!("use only one of `missing` and `fill`", "`missing` 和 `fill` 只能用其一")
         } else if self.missing == Some(Missing::Level) && self.is_numeric() {
-            term("a missing level needs `levels`", "将缺失作为一个水平时须给出 `levels`")
+            phrase!("a missing level needs `levels`", "将缺失作为一个水平时须给出 `levels`")
         } else if !self.fill.iter().all(is_value) {
-            term(
+            phrase!(
                 "`fill` must be one of `levels`, or a number if there are none",
                 "`fill` 须为 `levels` 之一；没有 `levels` 时须为数值",
             )
@@ -215,11 +215,11 @@ fn check_names<'a>(names: impl IntoIterator<Item = &'a String>) -> Result<(), Co
         if !(1..=100).contains(&name.chars().count()) || name.contains(char::is_control) {
             return Err(CohortError::invalid(
                 "name",
-                term("it must have 1 to 100 printable characters", "须为 1 至 100 个可打印字符"),
+                phrase!("it must have 1 to 100 printable characters", "须为 1 至 100 个可打印字符"),
             ));
         }
         if !seen.insert(name.to_lowercase()) {
-            return Err(CohortError::invalid(name, term("the name is used twice", "名称重复")));
+            return Err(CohortError::invalid(name, phrase!("the name is used twice", "名称重复")));
         }
     }
     Ok(())

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use foldhash::{HashMap, HashSet};
 use medveil_anonymity::utility::Column;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_identifiers::cell;
 use rusqlite::types::{ToSqlOutput, Value as SqlValue, ValueRef};
 
@@ -40,7 +40,7 @@ impl AnalysisSet {
         let source = |name: &str| {
             let found = sources.iter().find(|source| source.name == name);
             found.ok_or_else(|| {
-                CohortError::invalid(name, term("the data lack this table", "数据中没有该表"))
+                CohortError::invalid(name, phrase!("the data lack this table", "数据中没有该表"))
             })
         };
         let ids = candidates(source(&self.from)?.patients);

@@ -1,17 +1,17 @@
 //! Why an analysis set cannot be used. No error depends on a patient's values.
 
-use medveil_errors::{Coded, recall};
+use medveil_errors::{Coded, Message};
 
 /// Why an analysis set cannot be used.
 #[derive(Debug, thiserror::Error, Coded)]
 pub enum CohortError {
     /// The definition is invalid, or does not match the tables.
     #[error("`{name}`: {problem}")]
-    #[coded("query.invalid", "`{name}`：{}", recall(problem))]
+    #[coded("query.invalid", "`{name}`：{problem}")]
     Invalid {
         /// The table, column, variable or criterion.
         name: String,
-        problem: String,
+        problem: Message,
     },
     /// The in-memory database failed.
     #[error("cannot evaluate SQL: {0}")]
@@ -20,7 +20,7 @@ pub enum CohortError {
 }
 
 impl CohortError {
-    pub(crate) fn invalid(name: &str, problem: impl Into<String>) -> CohortError {
-        CohortError::Invalid { name: name.to_owned(), problem: problem.into() }
+    pub(crate) fn invalid(name: &str, problem: Message) -> CohortError {
+        CohortError::Invalid { name: name.to_owned(), problem }
     }
 }

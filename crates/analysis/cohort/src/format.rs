@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Not;
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_identifiers::cell;
 use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::number::Mark;
@@ -99,27 +99,27 @@ impl ColumnFormat {
         let is_factor = |factor: &f64| factor.is_normal() && *factor > 0.0;
         let has_options = self.fill.is_some() || !self.missing.is_empty();
         let problem = if is_numeric && self.column_type != ColumnType::Number {
-            term(
+            phrase!(
                 "`unit`, `censored` and `decimal` apply to numbers",
                 "`unit`、`censored` 和 `decimal` 仅适用于数值",
             )
         } else if self.date_order.is_some() && self.column_type != ColumnType::Date {
-            term("`date-order` applies to dates", "`date-order` 仅适用于日期")
+            phrase!("`date-order` applies to dates", "`date-order` 仅适用于日期")
         } else if has_options && self.column_type == ColumnType::Key {
             // Either would single out the record with a known id.
-            term("a key takes neither `missing` nor `fill`", "键不能设置 `missing` 或 `fill`")
+            phrase!("a key takes neither `missing` nor `fill`", "键不能设置 `missing` 或 `fill`")
         } else if !self.convert.values().all(|factor| self.unit.is_some() && is_factor(factor)) {
-            term(
+            phrase!(
                 "`convert` needs a `unit` and positive factors",
                 "`convert` 需要 `unit`，且系数须为正数",
             )
         } else if self.missing.len().max(self.convert.len()) > 32 {
-            term(
+            phrase!(
                 "`missing` and `convert` have at most 32 entries",
                 "`missing` 和 `convert` 各自最多 32 项",
             )
         } else if self.fill.is_some() && self.filled() == Value::Missing {
-            term("`fill` is not a value of the column's type", "`fill` 与该列的类型不符")
+            phrase!("`fill` is not a value of the column's type", "`fill` 与该列的类型不符")
         } else {
             return Ok(());
         };

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::Relaxed;
 
-use medveil_errors::{phrase, term};
+use medveil_errors::{Message, phrase};
 use rusqlite::config::DbConfig;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::limits::Limit;
@@ -119,7 +119,7 @@ impl Sandbox {
             if variable.is_numeric() && scope.contains(&(sql.trim_matches('"'), true)) {
                 return Err(CohortError::invalid(
                     &variable.name,
-                    term("a text needs `levels`", "文本变量须给出 `levels`"),
+                    phrase!("a text needs `levels`", "文本变量须给出 `levels`"),
                 ));
             }
             scope.push((&variable.name, !variable.is_numeric()));
@@ -222,7 +222,7 @@ fn rejected(name: &str, error: rusqlite::Error) -> CohortError {
         rusqlite::Error::SqlInputError { msg, .. } => {
             CohortError::invalid(name, phrase!("{msg}", "SQL 有误（{msg}）"))
         }
-        other => CohortError::invalid(name, other.to_string()),
+        other => CohortError::invalid(name, Message::verbatim(other)),
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use foldhash::HashMap;
 use medveil_anonymity::utility::Column;
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_identifiers::code::calendar::Order;
 use medveil_schema::variables::Notation;
 
@@ -52,7 +52,7 @@ impl<'a> SourceTable<'a> {
         let column = self.columns.get(name).copied();
         let whole = column.filter(|column| column.cells.rows() == self.patients.rows());
         whole.ok_or_else(|| {
-            CohortError::invalid(name, term("the data lack this column", "数据中没有该列"))
+            CohortError::invalid(name, phrase!("the data lack this column", "数据中没有该列"))
         })
     }
 }

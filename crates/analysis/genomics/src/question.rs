@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use medveil_errors::term;
+use medveil_errors::{Message, phrase};
 use medveil_jobs::{Cohort, Condition, JobError, Privacy, Question};
 use medveil_report::Words;
 use serde::{Deserialize, Serialize};
@@ -70,9 +70,12 @@ impl AssociationQuestion {
     pub fn parse(text: &str) -> Result<Self, JobError> {
         let written: Written = read(text)?;
         if written.kind != KIND {
-            return Err(fault("kind", term("expected `association`", "应为 `association`")));
+            return Err(fault("kind", phrase!("expected `association`", "应为 `association`")));
         } else if written.cases.is_empty() {
-            return Err(fault("cases", term("give at least one condition", "请至少给出一个条件")));
+            return Err(fault(
+                "cases",
+                phrase!("give at least one condition", "请至少给出一个条件"),
+            ));
         } else if written
             .privacy
             .as_ref()
@@ -80,13 +83,13 @@ impl AssociationQuestion {
         {
             return Err(fault(
                 "privacy",
-                term("an association takes only `epsilon`", "关联分析只接受 `epsilon`"),
+                phrase!("an association takes only `epsilon`", "关联分析只接受 `epsilon`"),
             ));
         }
         let everybody = written.selecting(&written.conditions)?;
         written.selecting(&written.cases).map_err(|error| match error {
             JobError::Question { place, problem } => {
-                fault(&place.replace("where", "cases"), &problem)
+                fault(&place.replace("where", "cases"), problem)
             }
             error => error,
         })?;
@@ -146,37 +149,43 @@ impl Written {
 
 fn read<T: serde::de::DeserializeOwned>(text: &str) -> Result<T, JobError> {
     if text.len() > LONGEST {
-        Err(JobError::Syntax(format!("it is longer than {LONGEST} bytes")))
+        Err(JobError::Syntax(phrase!("it is longer than {LONGEST} bytes", "超过 {LONGEST} 字节")))
     } else {
-        medveil_deid_core::input::parse(text).map_err(|error| JobError::Syntax(error.into()))
+        medveil_deid_core::input::parse(text).map_err(JobError::Syntax)
     }
 }
 
 fn variants(texts: &[String]) -> Result<Variants, JobError> {
     if texts.is_empty() {
-        return Err(fault("variants", "give at least one"));
+        return Err(fault("variants", phrase!("give at least one", "请至少给出一个变异")));
     }
     let (mut variants, mut places) = (Variants(Vec::new()), BTreeSet::new());
     for (text, number) in texts.iter().zip(1..) {
-        let fault = |problem: &str| fault(&format!("variant {number}"), problem);
+        let fault = |problem| fault(&format!("variant {number}"), problem);
         let (site, name) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
         let [chromosome, position, reference, alternative] =
             site.split(':').collect::<Vec<_>>()[..]
         else {
-            return Err(fault("expected CHROM:POS:REF:ALT, such as 1:1000100:A:G"));
+            return Err(fault(phrase!(
+                "expected CHROM:POS:REF:ALT, such as 1:1000100:A:G",
+                "应写作 CHROM:POS:REF:ALT，如 1:1000100:A:G"
+            )));
         };
         let added = variants.add([chromosome, position, name.trim(), reference, alternative]);
-        let added = added.map_err(|it| fault(&it.words().en))?;
+        let added = added.map_err(|error| fault(error.words().into()))?;
         // The counts of two alternatives would give away those of the reference, however few.
         if !places.insert((added.chromosome.clone(), added.position)) {
-            return Err(fault("another variant has the same position"));
+            return Err(fault(phrase!(
+                "another variant has the same position",
+                "与另一个变异的位置相同"
+            )));
         }
     }
     Ok(variants)
 }
 
-fn fault(place: &str, problem: &str) -> JobError {
-    JobError::Question { place: place.to_owned(), problem: problem.to_owned() }
+fn fault(place: &str, problem: Message) -> JobError {
+    JobError::Question { place: place.to_owned(), problem }
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ use medveil_deid_core::codes::CODES_HEADER;
 use medveil_deid_core::linked_codes::{KnownBy, LinkedCode};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::Study;
+use medveil_errors::Coded as _;
 use medveil_run::key_file::{self, KeyFileError};
 
 use crate::{Link, LinkageError, Patients, Register, Token};
@@ -128,7 +129,7 @@ impl<'a> Coding<'a> {
         let table = PathBuf::from(table);
         let failed = |error: io::Error| KeyFileError {
             path: table.display().to_string(),
-            fault: error.to_string(),
+            fault: error.to_message(),
         };
         Ok(append(&table, codes).map_err(failed)?)
     }

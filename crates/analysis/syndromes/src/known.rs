@@ -41,16 +41,12 @@ impl Known {
         same(&self.district, &cell.district) && same(&self.syndrome, &cell.syndrome)
     }
 
-    /// Reads a table with the columns `from`, `to`, and perhaps `district` and `syndrome`.
+    /// Reads a table with the columns `from`, `to`, and perhaps `district` and `syndrome`. The
+    /// report gets the columns that were used.
     ///
     /// # Errors
     /// A table that cannot be read, or that has no days.
-    pub fn read(input: &PathBuf, job: &Job<'_>) -> Result<Vec<Known>, CountsError> {
-        Known::read_with_report(input, job, &mut ReadReport::default())
-    }
-
-    /// Like [`read`](Known::read), with the columns that were used.
-    pub fn read_with_report(
+    pub fn read(
         input: &PathBuf,
         job: &Job<'_>,
         report: &mut ReadReport,

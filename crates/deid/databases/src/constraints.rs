@@ -3,6 +3,7 @@
 //! `SQLForeignKeys` would serve every database, but `odbc-api` cannot pass it null arguments, and
 //! the drivers of PostgreSQL and MariaDB find nothing for empty ones.
 
+use medveil_errors::Message;
 use medveil_schema::Constraints;
 use odbc_api::{Cursor as _, CursorRow, Error as OdbcError, IntoParameter as _};
 
@@ -24,7 +25,7 @@ impl Database {
         let Some(table) = query.table.as_deref() else { return Ok(constraints) };
         let rows = self.key_columns(table);
         for [column, schema, parent, referenced] in
-            rows.map_err(|error| self.fault(&error, query.name(), query.text()))?
+            rows.map_err(|error| self.fault(&error, Message::verbatim(query.name()), query.text()))?
         {
             let find = |name: &str| {
                 let is_named = |table: &String| table.eq_ignore_ascii_case(name);

@@ -1,6 +1,6 @@
 //! A connection to a database.
 
-use medveil_errors::{Message, phrase, term};
+use medveil_errors::{Message, phrase};
 use odbc_api::{
     Connection, ConnectionOptions, Cursor as _, Error as OdbcError, ParameterCollectionRef,
     environment,
@@ -55,7 +55,7 @@ impl Database {
         }
         connection.set_autocommit(false).map_err(|error| failed(error, &opened.secrets))?;
         let echo = Echo::of(&connection, dialect);
-        let echo = echo.ok_or_else(|| DatabaseError::Connect { said: changes_text().into() })?;
+        let echo = echo.ok_or_else(|| DatabaseError::Connect { said: changes_text() })?;
         // That query began a transaction.
         connection.rollback().map_err(|error| failed(error, &opened.secrets))?;
         Ok(Database {
@@ -73,18 +73,15 @@ impl Database {
     /// # Errors
     /// The error of the database.
     pub fn begin_reading(&self) -> Result<(), DatabaseError> {
-        self.dialect
-            .snapshot()
-            .iter()
-            .try_for_each(|statement| self.run(statement, term("the transaction", "事务")))
+        self.dialect.snapshot().iter().try_for_each(|statement| self.run(statement))
     }
 
-    /// Runs a statement that returns nothing.
-    pub(crate) fn run(&self, statement: &str, place: &str) -> Result<(), DatabaseError> {
+    /// Runs a statement that sets up the transaction.
+    pub(crate) fn run(&self, statement: &str) -> Result<(), DatabaseError> {
         self.connection
             .execute(statement, (), None)
             .map(drop)
-            .map_err(|error| self.fault(&error, place, statement))
+            .map_err(|error| self.fault(&error, phrase!("the transaction", "事务"), statement))
     }
 
     /// Runs a query that returns one number.
@@ -103,11 +100,11 @@ impl Database {
     }
 
     /// An error of the driver. `written` is text of the user, which the message may repeat.
-    pub(crate) fn fault(&self, error: &OdbcError, place: &str, written: &str) -> DatabaseError {
-        DatabaseError::Query { place: place.to_owned(), said: self.said(error, written) }
+    pub(crate) fn fault(&self, error: &OdbcError, place: Message, written: &str) -> DatabaseError {
+        DatabaseError::Query { place, said: self.said(error, written) }
     }
 
-    pub(crate) fn said(&self, error: &OdbcError, written: &str) -> String {
+    pub(crate) fn said(&self, error: &OdbcError, written: &str) -> Message {
         let text = format!("{} {written}", self.address);
         Known { text: &text, secrets: &self.secrets }.said(error)
     }

@@ -1,7 +1,7 @@
 //! Checks on connecting that the driver round-trips Chinese text.
 
 use arrow_array::cast::AsArray as _;
-use medveil_errors::term;
+use medveil_errors::{Message, phrase};
 use odbc_api::buffers::ColumnarDynBuffer;
 use odbc_api::{Connection, Cursor as _, ResultSetMetadata as _};
 
@@ -43,13 +43,12 @@ impl Echo {
     }
 
     /// The reason for which a statement would not arrive as it is.
-    pub(crate) fn check(self, statement: &str) -> Result<(), String> {
+    pub(crate) fn check(self, statement: &str) -> Result<(), Message> {
         if self.loses_rare_letters && statement.chars().any(|letter| letter.len_utf16() > 1) {
-            return Err(term(
+            return Err(phrase!(
                 "the driver does not support characters beyond U+FFFF in a statement",
                 "驱动不支持在语句中使用 U+FFFF 以上的字符",
-            )
-            .to_owned());
+            ));
         }
         Ok(())
     }

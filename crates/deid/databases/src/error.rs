@@ -2,7 +2,7 @@
 
 use std::io;
 
-use medveil_errors::{Coded, phrase, recall, term};
+use medveil_errors::{Coded, Message, phrase};
 use odbc_api::Error as OdbcError;
 use zeroize::Zeroizing;
 
@@ -21,10 +21,10 @@ pub enum DatabaseError {
     NoManager,
     /// The database does not let us in.
     #[error("cannot connect: {said}")]
-    #[coded("database.connect", "无法连接：{}", recall(said))]
+    #[coded("database.connect", "无法连接：{said}")]
     Connect {
         /// The driver's words, cleaned.
-        said: String,
+        said: Message,
     },
     /// A file of SQL that cannot be read.
     #[error("{path}: {error}")]
@@ -51,12 +51,12 @@ pub enum DatabaseError {
     },
     /// The database refuses a query, or stops in it.
     #[error("{place}: {said}")]
-    #[coded("database.query", "{}：{}", recall(place), recall(said))]
+    #[coded("database.query", "{place}：{said}")]
     Query {
         /// The query, with the row after which it stopped.
-        place: String,
+        place: Message,
         /// The driver's words, cleaned.
-        said: String,
+        said: Message,
     },
     /// The answer has no rows.
     #[error("{place}: the query returns no rows")]
@@ -67,31 +67,18 @@ pub enum DatabaseError {
     },
     /// Two columns of one name, or one without.
     #[error("{place}: column {number} has {what}; name it with AS")]
-    #[coded("table.column_name", "{place}：第 {number} 列{}；请用 AS 命名", recall(what))]
+    #[coded("table.column_name", "{place}：第 {number} 列{what}；请用 AS 命名")]
     Name {
         /// The query.
         place: String,
         /// The place of the column, from 1.
         number: usize,
         /// The fault.
-        what: &'static str,
+        what: Message,
     },
-    /// Invalid text.
-    #[error(
-        "{place}, row {row}, column `{column}`: the driver returned invalid text; set the \
-         database's encoding in the driver's settings"
-    )]
-    #[coded(
-        "database.encoding",
-        "{place} 第 {row} 行，列 `{column}`：驱动返回的文本无效；请在驱动设置中指定数据库的编码"
-    )]
-    Text {
-        /// The query.
-        place: String,
-        /// The row, from 1.
-        row: u64,
-        column: String,
-    },
+    /// More cells with invalid text than the address accepts.
+    #[error(transparent)]
+    Text(Message),
     /// A value that is longer than any may be.
     #[error(
         "{place}, column `{column}`: a value is longer than {limit} characters; raise \
@@ -120,11 +107,11 @@ pub enum DatabaseError {
     Exists { table: String },
     /// A release cannot be written into a database.
     #[error("table `{table}`: {said}")]
-    #[coded("database.write", "表 `{table}`：{}", recall(said))]
+    #[coded("database.write", "表 `{table}`：{said}")]
     Write {
         table: String,
         /// The driver's words, cleaned.
-        said: String,
+        said: Message,
     },
     /// A temporary file.
     #[error("temporary file: {0}")]
@@ -148,7 +135,7 @@ pub(crate) struct Known<'a> {
 
 impl Known<'_> {
     /// The message for an error of a driver.
-    pub(crate) fn said(&self, error: &OdbcError) -> String {
+    pub(crate) fn said(&self, error: &OdbcError) -> Message {
         match error {
             // The database's own words for these two would quote the text.
             OdbcError::Diagnostics { record, .. } if record.state.as_str() == INVALID_BYTES => {
@@ -159,7 +146,6 @@ impl Known<'_> {
                     "数据库中有不符合其编码的文本（SQLSTATE {INVALID_BYTES}）；如需在 PostgreSQL \
                      中定位这些单元格，请设置 LANG=C 并使用 `PostgreSQL ANSI` 驱动"
                 )
-                .into()
             }
             OdbcError::Diagnostics { record, .. } if record.state.as_str() == UNTRANSLATABLE => {
                 phrase!(
@@ -168,7 +154,6 @@ impl Known<'_> {
                     "数据库或连接的编码无法表示某个字符（SQLSTATE {UNTRANSLATABLE}）；\
                      请将两者都设为 UTF-8"
                 )
-                .into()
             }
             OdbcError::Diagnostics { record, .. } => {
                 let said =
@@ -178,15 +163,14 @@ impl Known<'_> {
                     "数据库返回：{said}（SQLSTATE {}）",
                     record.state.as_str()
                 )
-                .into()
             }
             OdbcError::NoDiagnostics { .. } => {
-                term("the driver failed without a diagnostic", "驱动出错，且未给出原因").to_owned()
+                phrase!("the driver failed without a diagnostic", "驱动出错，且未给出原因")
             }
             OdbcError::TooLargeColumnBufferSize { .. } => {
-                term("a row is too large for the memory", "某行过大，内存不足").to_owned()
+                phrase!("a row is too large for the memory", "某行过大，内存不足")
             }
-            _ => term("the driver does not conform to ODBC", "驱动不符合 ODBC 规范").to_owned(),
+            _ => phrase!("the driver does not conform to ODBC", "驱动不符合 ODBC 规范"),
         }
     }
 }

@@ -8,14 +8,13 @@
 //! the query is asked again for wider columns. The transaction sees the same data.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use arrow_array::{ArrayRef, RecordBatch};
 use arrow_schema::{Schema, SchemaRef};
-use medveil_errors::{Coded as _, Message, phrase, term};
+use medveil_errors::{Message, phrase};
 use medveil_scratch::{Spool, Spooled};
 use odbc_api::buffers::{BufferDesc, ColumnarDynBuffer};
 use odbc_api::{Cursor, DataType, ResultSetMetadata};
@@ -45,62 +44,29 @@ pub struct Limits<'a> {
 /// The answer to a query.
 #[derive(Debug)]
 pub struct Extract {
-    /// A Parquet file without a name, at its start. It is not encrypted.
-    pub file: File,
-    pub rows: u64,
-}
-
-/// An [`Extract`] without a readable copy on the disk.
-#[derive(Debug)]
-pub struct SpooledExtract {
+    /// Its rows as Parquet, without a readable copy on the disk.
     pub parquet: Spooled,
     pub rows: u64,
 }
 
 impl Database {
-    /// Asks a query and keeps the answer.
+    /// Asks a query and keeps the answer, with the losses that the address accepts.
     ///
     /// # Errors
     /// The error of the database, with the row after which it stopped; an answer without a row;
-    /// text in a wrong encoding.
-    pub fn extract(&self, query: &Query, limits: &Limits<'_>) -> Result<Extract, DatabaseError> {
-        let (extract, losses) = self.read(query, limits)?;
-        match losses.into_iter().find(|loss| !self.accepted_loss.covers(loss)) {
-            Some(Loss { table, column, first_row, .. }) => {
-                Err(DatabaseError::Text { place: table, row: first_row, column })
-            }
-            None => {
-                let file = extract.parquet.open().into_unencrypted_file()?;
-                Ok(Extract { file, rows: extract.rows })
-            }
-        }
-    }
-
-    /// Like [`Database::extract`], with the losses that the address accepts.
-    ///
-    /// # Errors
-    /// The same. One about invalid text counts the cells, and says how to accept them.
-    pub fn extract_with_losses(
+    /// more text in a wrong encoding than is accepted.
+    pub fn extract(
         &self,
         query: &Query,
         limits: &Limits<'_>,
-    ) -> Result<(SpooledExtract, Vec<Loss>), Message> {
-        let (extract, losses) = self.read(query, limits).map_err(|error| error.to_message())?;
-        self.accepted_loss.check(&losses, extract.rows)?;
-        Ok((extract, losses))
-    }
-
-    fn read(
-        &self,
-        query: &Query,
-        limits: &Limits<'_>,
-    ) -> Result<(SpooledExtract, Vec<Loss>), DatabaseError> {
-        let refused = |said| DatabaseError::Query { place: query.name().to_owned(), said };
+    ) -> Result<(Extract, Vec<Loss>), DatabaseError> {
+        let refused = |said| DatabaseError::Query { place: Message::verbatim(query.name()), said };
         self.echo.check(query.text()).map_err(refused)?;
         let mut forms = Vec::new();
         loop {
-            if let Some(extract) = self.attempt(query, &mut forms, limits)? {
-                return Ok(extract);
+            if let Some((extract, losses)) = self.attempt(query, &mut forms, limits)? {
+                self.accepted_loss.check(&losses, extract.rows).map_err(DatabaseError::Text)?;
+                return Ok((extract, losses));
             }
         }
     }
@@ -111,12 +77,12 @@ impl Database {
         query: &Query,
         forms: &mut Vec<Form>,
         limits: &Limits<'_>,
-    ) -> Result<Option<(SpooledExtract, Vec<Loss>)>, DatabaseError> {
-        let place = || query.name().to_owned();
-        let fault = |error, place: &str| self.fault(&error, place, query.text());
+    ) -> Result<Option<(Extract, Vec<Loss>)>, DatabaseError> {
+        let place = || Message::verbatim(query.name());
+        let fault = |error, place| self.fault(&error, place, query.text());
         let cursor = self.connection.execute(&query.statement(self.dialect), (), None);
-        let Some(mut cursor) = cursor.map_err(|error| fault(error, &place()))? else {
-            return Err(DatabaseError::Nothing { place: place() });
+        let Some(mut cursor) = cursor.map_err(|error| fault(error, place()))? else {
+            return Err(DatabaseError::Nothing { place: query.name().to_owned() });
         };
         let columns = self.columns(&mut cursor, query, forms)?;
         let descriptions: Vec<BufferDesc> =
@@ -124,8 +90,8 @@ impl Database {
         let size: usize = descriptions.iter().map(|buffer| buffer.bytes_per_row()).sum();
         let rows = (limits.memory / PARTS / size.max(1)).clamp(1, MOST_ROWS);
         let buffer = ColumnarDynBuffer::try_from_descs(rows, descriptions);
-        let buffer = buffer.map_err(|error| fault(error, &place()))?;
-        let mut rowsets = cursor.bind_buffer(buffer).map_err(|error| fault(error, &place()))?;
+        let buffer = buffer.map_err(|error| fault(error, place()))?;
+        let mut rowsets = cursor.bind_buffer(buffer).map_err(|error| fault(error, place()))?;
 
         let fields: Vec<_> = columns.iter().map(|column| column.form.field(&column.name)).collect();
         let schema = Arc::new(Schema::new(fields));
@@ -138,10 +104,7 @@ impl Database {
             let writer = scope.spawn(move || write(target, kept, &batches));
             while let Some(rowset) = rowsets.fetch().map_err(|error| {
                 let done = reading.rows;
-                fault(
-                    error,
-                    &String::from(phrase!("{}, after row {done}", "{} 第 {done} 行之后", place())),
-                )
+                fault(error, phrase!("{}, after row {done}", "{} 第 {done} 行之后", query.name()))
             })? {
                 if limits.cancelled.load(Ordering::Relaxed) {
                     return Err(DatabaseError::Interrupted);
@@ -168,9 +131,9 @@ impl Database {
         drop(rowsets);
         self.check_end(query, reading.rows)?;
         if reading.rows == 0 {
-            return Err(DatabaseError::Nothing { place: place() });
+            return Err(DatabaseError::Nothing { place: query.name().to_owned() });
         }
-        let extract = SpooledExtract { parquet, rows: reading.rows };
+        let extract = Extract { parquet, rows: reading.rows };
         Ok(Some((extract, reading.losses.into_values().collect())))
     }
 
@@ -180,18 +143,18 @@ impl Database {
         if self.dialect != Dialect::MySql {
             return Ok(());
         }
-        let place: String =
-            phrase!("{}, after row {rows}", "{} 第 {rows} 行之后", query.name()).into();
+        let place = phrase!("{}, after row {rows}", "{} 第 {rows} 行之后", query.name());
         // A server that cannot tell the number must at least be there.
         match self.count("SELECT @@error_count", ()).or_else(|_| self.count("SELECT 0", ())) {
             Ok(0) => Ok(()),
             Ok(_) => {
-                let said =
-                    term("the database stopped the query with an error", "数据库因错误中止了查询")
-                        .to_owned();
+                let said = phrase!(
+                    "the database stopped the query with an error",
+                    "数据库因错误中止了查询"
+                );
                 Err(DatabaseError::Query { place, said })
             }
-            Err(error) => Err(self.fault(&error, &place, query.text())),
+            Err(error) => Err(self.fault(&error, place, query.text())),
         }
     }
 
@@ -212,7 +175,7 @@ impl Database {
         query: &Query,
         forms: &mut Vec<Form>,
     ) -> Result<Vec<Column>, DatabaseError> {
-        let fault = |error| self.fault(&error, query.name(), query.text());
+        let fault = |error| self.fault(&error, Message::verbatim(query.name()), query.text());
         let count = u16::try_from(cursor.num_result_cols().map_err(fault)?).unwrap_or(0);
         let mut columns: Vec<Column> = Vec::new();
         for number in 1..=count {
@@ -223,16 +186,16 @@ impl Database {
                 what,
             };
             if name.is_empty() {
-                return Err(wrong(term("no name", "没有列名")));
+                return Err(wrong(phrase!("no name", "没有列名")));
             }
             if self.is_garbled(&name, query) {
-                return Err(wrong(term(
+                return Err(wrong(phrase!(
                     "a name in another encoding than UTF-8",
                     "的列名不是 UTF-8 编码",
                 )));
             }
             if columns.iter().any(|column| column.name == name) {
-                return Err(wrong(term("the name of another one", "与其他列重名")));
+                return Err(wrong(phrase!("the name of another one", "与其他列重名")));
             }
             let form = match forms.get(columns.len()) {
                 Some(form) => *form,

@@ -16,7 +16,7 @@
 //! his.begin_reading()?;
 //! let limits = Limits { memory: 64 << 20, longest: 1 << 20, cancelled: &false.into() };
 //! for query in Query::read("orders.sql".as_ref())? {
-//!     println!("{}: {} rows", query.name(), his.extract(&query, &limits)?.rows);
+//!     println!("{}: {} rows", query.name(), his.extract(&query, &limits)?.0.rows);
 //! }
 //! # Ok::<(), medveil_databases::DatabaseError>(())
 //! ```
@@ -56,7 +56,7 @@ mod statements;
 pub use address::{Address, AddressError, Ask};
 pub use database::Database;
 pub use error::DatabaseError;
-pub use extract::{Extract, Limits, SpooledExtract};
+pub use extract::{Extract, Limits};
 pub use load::Table;
 pub use loss::Loss;
 pub use query::Query;

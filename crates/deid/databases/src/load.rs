@@ -10,7 +10,7 @@ use arrow_array::{ArrayRef, RecordBatchReader as _, StringArray};
 use arrow_cast::display::FormatOptions;
 use arrow_cast::{CastOptions, cast_with_options};
 use arrow_schema::{ArrowError, DataType};
-use medveil_errors::{phrase, term};
+use medveil_errors::{Message, phrase};
 use odbc_api::parameter::VarCharSlice;
 use odbc_api::{BindParamDesc, DataType as SqlType};
 use parquet::arrow::arrow_reader::{ParquetRecordBatchReader, ParquetRecordBatchReaderBuilder};
@@ -46,7 +46,7 @@ impl Database {
     /// A table that exists; what the database says. The database is then as it was.
     pub fn load(&self, tables: &[Table], replace: bool) -> Result<u64, DatabaseError> {
         if let Some(statement) = self.dialect.strictness() {
-            self.run(statement, term("the transaction", "事务"))?;
+            self.run(statement)?;
         }
         let mut existing = Vec::new();
         for table in tables {
@@ -98,7 +98,7 @@ impl Database {
         let name = VarCharSlice::new(table.name.as_bytes());
         match self.count(query, &name).map_err(|error| self.refused(table, &error))? {
             0 => Ok(()),
-            _ => Err(table.unwritten(term(
+            _ => Err(table.unwritten(phrase!(
                 "its engine cannot undo a change; convert it to InnoDB",
                 "其存储引擎不支持回滚；请转换为 InnoDB",
             ))),
@@ -225,8 +225,8 @@ impl Database {
 }
 
 impl Table {
-    fn unwritten(&self, said: impl Into<String>) -> DatabaseError {
-        DatabaseError::Write { table: self.name.clone(), said: said.into() }
+    fn unwritten(&self, said: Message) -> DatabaseError {
+        DatabaseError::Write { table: self.name.clone(), said }
     }
 }
 

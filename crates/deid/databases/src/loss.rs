@@ -48,7 +48,7 @@ impl AcceptedLoss {
         Some(())
     }
 
-    pub(crate) fn covers(&self, loss: &Loss) -> bool {
+    fn covers(&self, loss: &Loss) -> bool {
         self.0.get(&loss.name()).is_some_and(|most| loss.cells <= *most)
     }
 

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::io;
 use std::path::Path;
 
-use medveil_errors::{message, term};
+use medveil_errors::{Message, message, phrase};
 
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 
@@ -63,12 +63,11 @@ impl Query {
         match word.to_ascii_uppercase().as_str() {
             "SELECT" | "WITH" if crate::statements::has_several(text) => {
                 Err(DatabaseError::Query {
-                    place: name,
-                    said: term(
+                    place: Message::verbatim(name),
+                    said: phrase!(
                         "only one statement is allowed, and more follows a `;`",
                         "只允许一条语句，但 `;` 之后还有内容",
-                    )
-                    .to_owned(),
+                    ),
                 })
             }
             "SELECT" | "WITH" => Ok(Query { name, text: text.to_owned(), table: None }),

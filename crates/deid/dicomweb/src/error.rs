@@ -1,6 +1,6 @@
 //! The reasons why a PACS cannot be read.
 
-use medveil_errors::{Coded, Message, phrase, recall, term};
+use medveil_errors::{Coded, Message, phrase};
 
 use crate::address::SecretError;
 
@@ -12,10 +12,10 @@ pub enum PacsError {
     Secret(#[from] SecretError),
     /// There is no connection, or it broke off.
     #[error("{fault}")]
-    #[coded("pacs.unreachable", "连接失败：{}", recall(fault))]
+    #[coded("pacs.unreachable", "连接失败：{fault}")]
     Unreachable {
         /// The kind of the fault.
-        fault: String,
+        fault: Message,
     },
     /// It refuses the credentials, or asks for some.
     #[error("the server returned {status}: check `user` and `password`, or `token`")]
@@ -33,8 +33,8 @@ pub enum PacsError {
     },
     /// An answer that does not follow the standard.
     #[error("invalid DICOMweb response: {0}")]
-    #[coded("pacs.response", "DICOMweb 响应无效：{}", recall(_0))]
-    Malformed(&'static str),
+    #[coded("pacs.response", "DICOMweb 响应无效：{_0}")]
+    Malformed(Message),
     /// It gives the same page again, or none although there are more results.
     #[error("the server did not return the next page of the search, so studies may be missing")]
     #[coded("pacs.incomplete", "服务器未返回下一页检索结果，可能遗漏检查")]
@@ -58,12 +58,12 @@ pub enum PacsError {
     Partial,
     /// A limit is exceeded.
     #[error("there are more than {most} {of}")]
-    #[coded("input.too_large", "{}超过 {most}", recall(of))]
+    #[coded("input.too_large", "{of}超过 {most}")]
     TooMany {
         /// The limit.
         most: u64,
         /// The name of the things that are counted.
-        of: &'static str,
+        of: Message,
     },
     /// An image cannot be written.
     #[error("cannot write: {0}")]
@@ -93,16 +93,16 @@ impl From<ureq::Error> for PacsError {
     fn from(error: ureq::Error) -> Self {
         // The messages of other errors may contain the address of a study.
         let fault = match error {
-            ureq::Error::Timeout(_) => term("the request timed out", "请求超时").to_owned(),
-            ureq::Error::HostNotFound => term("host not found", "无法解析主机名").to_owned(),
-            ureq::Error::Rustls(error) => format!("TLS: {error}"),
+            ureq::Error::Timeout(_) => phrase!("the request timed out", "请求超时"),
+            ureq::Error::HostNotFound => phrase!("host not found", "无法解析主机名"),
+            ureq::Error::Rustls(error) => Message::verbatim(format!("TLS: {error}")),
             ureq::Error::Io(error) => {
                 match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
-                    Some(error) => format!("TLS: {error}"),
-                    None => error.kind().to_string(),
+                    Some(error) => Message::verbatim(format!("TLS: {error}")),
+                    None => Message::verbatim(error.kind()),
                 }
             }
-            _ => term("the HTTP connection failed", "无法建立 HTTP 连接").to_owned(),
+            _ => phrase!("the HTTP connection failed", "无法建立 HTTP 连接"),
         };
         PacsError::Unreachable { fault }
     }

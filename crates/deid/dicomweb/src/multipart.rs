@@ -2,7 +2,7 @@
 
 use std::io::Read;
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 use memchr::memmem;
 
 use crate::error::{PacsError, broken};
@@ -63,7 +63,7 @@ impl<R: Read> Parts<R> {
         self.until(end, &mut |bytes| {
             skipped += bytes.len();
             match skipped > MAX_HEAD {
-                true => Err(PacsError::Malformed(term(
+                true => Err(PacsError::Malformed(phrase!(
                     "a multipart boundary is missing",
                     "检查的某个分段缺少起始标记",
                 ))),
@@ -101,7 +101,7 @@ impl<R: Read> Parts<R> {
         self.buffer.truncate(before + read);
         match read {
             0 => Err(PacsError::Unreachable {
-                fault: term("a study was cut short", "检查数据传输中断").to_owned(),
+                fault: phrase!("a study was cut short", "检查数据传输中断"),
             }),
             _ => Ok(()),
         }

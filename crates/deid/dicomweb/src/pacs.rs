@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use ureq::http::{HeaderValue, Response};
@@ -167,7 +167,10 @@ impl<'a> Pacs<'a> {
             }
             offset += page.studies.len() as u64;
             if offset > MAX_STUDIES {
-                return Err(PacsError::TooMany { most: MAX_STUDIES, of: "studies" });
+                return Err(PacsError::TooMany {
+                    most: MAX_STUDIES,
+                    of: phrase!("studies", "检查数"),
+                });
             }
             let selected = page.studies.iter().filter(|(_, fits)| *fits).map(|(study, _)| study);
             found.overlaps |=
@@ -197,12 +200,12 @@ impl<'a> Pacs<'a> {
                 if bytes.len() as u64 > MAX_PAGE {
                     return Err(PacsError::TooMany {
                         most: MAX_PAGE,
-                        of: term("bytes in a page", "单页字节数"),
+                        of: phrase!("bytes in a page", "单页字节数"),
                     });
                 }
                 // Names may be in any character set, and are not needed.
                 serde_json::from_str(&String::from_utf8_lossy(&bytes)).map_err(|_| {
-                    PacsError::Malformed(term(
+                    PacsError::Malformed(phrase!(
                         "the search result is not a JSON list",
                         "检索结果不是 JSON 列表",
                     ))
@@ -223,7 +226,7 @@ impl<'a> Pacs<'a> {
             200 => {}
             206 => return Err(PacsError::Partial),
             404 if study.is_ambiguous => {
-                return Err(PacsError::Malformed(term(
+                return Err(PacsError::Malformed(phrase!(
                     "one study UID is listed under two patients; correct that in the PACS",
                     "同一检查 UID 出现在两名患者名下；请在 PACS 中更正",
                 )));
@@ -233,7 +236,7 @@ impl<'a> Pacs<'a> {
         }
         let content_type = answer.headers().get("content-type").and_then(|of| of.to_str().ok());
         let boundary = content_type.and_then(boundary).map(str::to_owned);
-        let boundary = boundary.ok_or(PacsError::Malformed(term(
+        let boundary = boundary.ok_or(PacsError::Malformed(phrase!(
             "a study is not `multipart/related`",
             "检查数据不是 `multipart/related`",
         )))?;
@@ -244,7 +247,7 @@ impl<'a> Pacs<'a> {
             if found > MAX_IMAGES {
                 return Err(PacsError::TooMany {
                     most: MAX_IMAGES,
-                    of: term("images in a study", "单项检查的图像数"),
+                    of: phrase!("images in a study", "单项检查的图像数"),
                 });
             }
         }
@@ -270,7 +273,7 @@ impl<'a> Pacs<'a> {
             if size > self.max_image {
                 return Err(PacsError::TooMany {
                     most: self.max_image,
-                    of: term("bytes in an image", "单幅图像的字节数"),
+                    of: phrase!("bytes in an image", "单幅图像的字节数"),
                 });
             }
             head.extend_from_slice(&bytes[..bytes.len().min(HEAD - head.len())]);

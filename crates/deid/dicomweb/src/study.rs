@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
@@ -33,7 +33,7 @@ impl Study {
         // It becomes a part of a URL.
         let uid = uid
             .filter(|uid| is_uid(uid))
-            .ok_or(PacsError::Malformed(term("a study has no UID", "某项检查没有 UID")))?;
+            .ok_or(PacsError::Malformed(phrase!("a study has no UID", "某项检查没有 UID")))?;
         let patient = first(PATIENT_ID).as_str().unwrap_or_default();
         let digest = Sha256::digest(format!("{uid}\0{patient}"));
         // An integer string is a number or a text (PS3.18, Table F.2.3-1).

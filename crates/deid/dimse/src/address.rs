@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 
 use crate::accessions::{self, Accession};
 use crate::error::DimseError;
@@ -37,7 +37,7 @@ impl Address {
     /// A missing, empty or invalid list.
     pub fn accessions(&self) -> Result<Vec<Accession>, DimseError> {
         let list = self.list.as_deref().map(accessions::read).transpose()?;
-        list.filter(|list| !list.is_empty()).ok_or(DimseError::Address(term(
+        list.filter(|list| !list.is_empty()).ok_or(DimseError::Address(phrase!(
             "no accession numbers; add `;AccessionNumber=file:PATH`, with one number per line",
             "没有检查号；请加上 `;AccessionNumber=file:PATH`，文件中每行一个检查号",
         )))
@@ -77,7 +77,7 @@ impl FromStr for Address {
             .next()
             .and_then(|peer| peer.strip_prefix(Self::SCHEME)?.rsplit_once('@'))
             .filter(|(_, endpoint)| has_port(endpoint))
-            .ok_or(DimseError::Address(term(
+            .ok_or(DimseError::Address(phrase!(
                 "expected `dimse:AE_TITLE@HOST:PORT`",
                 "应写作 `dimse:AE_TITLE@HOST:PORT`",
             )))?;
@@ -94,7 +94,7 @@ impl FromStr for Address {
         for part in parts.filter(|part| !part.is_empty()) {
             let option = part.split_once('=').filter(|(name, _)| seen.insert(*name));
             option.and_then(|(name, value)| address.set(name, value)).ok_or(
-                DimseError::Address(term(
+                DimseError::Address(phrase!(
                     "unknown, malformed or repeated option; expected `AccessionNumber=file:PATH`, \
                      `calling=AE_TITLE`, `move=IP:PORT`, `allow=IP` or `timeout=SECONDS`",
                     "选项无效或重复；可用 `AccessionNumber=file:PATH`、`calling=AE_TITLE`、\
@@ -131,7 +131,7 @@ impl FromStr for AeTitle {
         if (1..=16).contains(&text.len()) && text.bytes().all(is_allowed) {
             return Ok(Self(text.to_owned()));
         }
-        Err(DimseError::Address(term(
+        Err(DimseError::Address(phrase!(
             "an AE title has 1 to 16 ASCII characters and no backslash",
             "AE 名称应为 1 至 16 个 ASCII 字符，且不含反斜杠",
         )))

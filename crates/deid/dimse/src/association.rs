@@ -15,7 +15,7 @@ use dicom_ul::pdu::{
     PresentationContextProposed, PresentationContextResult,
     PresentationContextResultReason as Reason, RequestorRoles, UserVariableItem,
 };
-use medveil_errors::term;
+use medveil_errors::phrase;
 
 use crate::address::{Address, AeTitle};
 use crate::command::{Command, Elements};
@@ -267,10 +267,10 @@ fn user_information() -> Vec<UserVariableItem> {
 fn rejected(rejection: &AssociationRJ) -> DimseError {
     DimseError::Rejected(match rejection.source {
         AssociationRJSource::ServiceUser(Rejection::CalledAETitleNotRecognized) => {
-            term("unknown called AE title", "被叫 AE 名称未知")
+            phrase!("unknown called AE title", "被叫 AE 名称未知")
         }
         _ if rejection.result == AssociationRJResult::Transient => return DimseError::Busy,
-        _ => term(
+        _ => phrase!(
             "check that the PACS knows this host and the `calling` AE title",
             "请确认 PACS 已登记本机地址和 `calling` 指定的 AE 名称",
         ),

@@ -3,15 +3,15 @@
 use std::io;
 use std::net::SocketAddr;
 
-use medveil_errors::{Coded, Message, phrase, recall, term};
+use medveil_errors::{Coded, Message, phrase};
 
 /// The reasons why a transfer fails. They hold no patient data and never quote the peer.
 #[derive(Debug, thiserror::Error, Coded)]
 pub enum DimseError {
     /// An invalid address or option.
     #[error("invalid DICOM address: {0}")]
-    #[coded("pacs.address", "DICOM 地址无效：{}", recall(_0))]
-    Address(&'static str),
+    #[coded("pacs.address", "DICOM 地址无效：{_0}")]
+    Address(Message),
     /// The list of accession numbers cannot be read.
     #[error("cannot read the list of accession numbers: {0}")]
     #[coded(_0, "无法读取检查号列表：{_0}")]
@@ -56,12 +56,12 @@ pub enum DimseError {
     Busy,
     /// A permanent rejection.
     #[error("the association was rejected: {0}")]
-    #[coded("pacs.denied", "关联被拒绝：{}", recall(_0))]
-    Rejected(&'static str),
+    #[coded("pacs.denied", "关联被拒绝：{_0}")]
+    Rejected(Message),
     /// A service that the peer does not offer.
     #[error("the server does not offer {0}")]
-    #[coded("pacs.unsupported", "服务器不支持 {}", recall(_0))]
-    Service(&'static str),
+    #[coded("pacs.unsupported", "服务器不支持 {_0}")]
+    Service(Message),
     /// A SOP class and a transfer syntax that the receiver refuses.
     #[error("the receiver refuses SOP class {0} in transfer syntax {1}")]
     #[coded("pacs.unsupported", "接收方拒绝以传输语法 {_1} 接收 SOP 类 {_0}")]
@@ -72,8 +72,8 @@ pub enum DimseError {
     Status(u16),
     /// A message that breaks the protocol or a limit.
     #[error("invalid DICOM message: {0}")]
-    #[coded("pacs.response", "DICOM 消息无效：{}", recall(_0))]
-    Malformed(&'static str),
+    #[coded("pacs.response", "DICOM 消息无效：{_0}")]
+    Malformed(Message),
     /// A study came with too few images.
     #[error(
         "only {received} of {expected} images arrived; the others may be offline, or of a SOP \
@@ -92,8 +92,8 @@ pub enum DimseError {
     },
     /// Images that must not be sent.
     #[error("nothing was sent: {0}")]
-    #[coded("pacs.not_sendable", "未发送任何图像：{}", recall(_0))]
-    NotSendable(&'static str),
+    #[coded("pacs.not_sendable", "未发送任何图像：{_0}")]
+    NotSendable(Message),
     /// A local file failed.
     #[error("cannot read or write images: {0}")]
     #[coded(_0, "无法读写图像：{_0}")]
@@ -134,11 +134,11 @@ impl DimseError {
     }
 
     pub(crate) fn unexpected() -> Self {
-        Self::Malformed(term("unexpected type or content", "类型或内容不符合预期"))
+        Self::Malformed(phrase!("unexpected type or content", "类型或内容不符合预期"))
     }
 
     pub(crate) fn too_large() -> Self {
-        Self::Malformed(term("it exceeds a size limit", "超出大小限制"))
+        Self::Malformed(phrase!("it exceeds a size limit", "超出大小限制"))
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use dicom_dictionary_std::{tags, uids};
 use medveil_dicom::exchange::{Instance, Values};
-use medveil_errors::term;
+use medveil_errors::{Message, phrase};
 
 use crate::accessions::Accession;
 use crate::address::Address;
@@ -34,7 +34,8 @@ impl<'a> Pacs<'a> {
     /// # Errors
     /// No connection, a rejection or a failure status.
     pub fn echo(&self) -> Result<(), DimseError> {
-        let (mut association, id) = self.open(uids::VERIFICATION, "C-ECHO", &[])?;
+        let (mut association, id) =
+            self.open(uids::VERIFICATION, Message::verbatim("C-ECHO"), &[])?;
         association.send_command(id, Elements::request(C_ECHO, uids::VERIFICATION))?;
         let status = association.command()?.status(C_ECHO)?;
         association.release();
@@ -59,7 +60,8 @@ impl<'a> Pacs<'a> {
     fn query(&self, accession: &str) -> Result<Vec<Study>, DimseError> {
         const MODEL: &str = uids::STUDY_ROOT_QUERY_RETRIEVE_INFORMATION_MODEL_FIND;
         const MAX_MATCHES: usize = 1000;
-        let (mut association, id) = self.open(MODEL, "Study Root C-FIND", &[])?;
+        let (mut association, id) =
+            self.open(MODEL, Message::verbatim("Study Root C-FIND"), &[])?;
         let query = Elements::study("")
             .text(tags::ACCESSION_NUMBER, accession)
             .text(tags::PATIENT_ID, "")
@@ -93,7 +95,7 @@ impl<'a> Pacs<'a> {
     pub(crate) fn open(
         &self,
         class: &str,
-        name: &'static str,
+        name: Message,
         incoming: &[Context],
     ) -> Result<(Association<'a>, u8), DimseError> {
         let service = [Context::service(class)];
@@ -136,7 +138,7 @@ impl Study {
         let uid = values.text(tags::STUDY_INSTANCE_UID);
         // Retrieving an empty UID or a wildcard could fetch the whole archive.
         if uid.is_empty() || uid.contains(['*', '?', '\\']) {
-            return Err(DimseError::Malformed(term("a study has no UID", "某项检查没有 UID")));
+            return Err(DimseError::Malformed(phrase!("a study has no UID", "某项检查没有 UID")));
         }
         let classes = values.text(tags::SOP_CLASSES_IN_STUDY);
         Ok(Self {

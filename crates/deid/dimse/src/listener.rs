@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 
 use crate::address::AeTitle;
 use crate::association::Association;
@@ -37,7 +37,7 @@ impl Listener {
         allowed: &[IpAddr],
     ) -> Result<Self, DimseError> {
         if allowed.is_empty() && !address.ip().is_loopback() {
-            return Err(DimseError::Address(term(
+            return Err(DimseError::Address(phrase!(
                 "to listen beyond loopback, name the senders with `--allow IP`",
                 "监听回环以外的地址时，须用 `--allow IP` 指定发送方",
             )));
@@ -77,7 +77,7 @@ impl Listener {
                 };
                 let peer = peer.ip().to_canonical();
                 if !self.allowed.is_empty() && !self.allowed.contains(&peer) {
-                    let reason = term("the sender is not in `allow`", "发送方不在 `allow` 之列");
+                    let reason = phrase!("the sender is not in `allow`", "发送方不在 `allow` 之列");
                     on_error(peer, DimseError::Rejected(reason));
                     continue;
                 }

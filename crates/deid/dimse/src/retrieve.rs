@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use dicom_dictionary_std::{tags, uids};
-use medveil_errors::term;
+use medveil_errors::{Message, phrase};
 
 use crate::association::Association;
 use crate::command::{C_GET, C_MOVE, C_STORE, Command, Elements, SUCCESS, is_pending, is_warning};
@@ -53,10 +53,10 @@ impl Pacs<'_> {
 
     fn c_get(&self, download: &Download<'_>) -> Result<(), DimseError> {
         const MODEL: &str = uids::STUDY_ROOT_QUERY_RETRIEVE_INFORMATION_MODEL_GET;
-        let name = term("C-GET; add `;move=IP:PORT`", "C-GET；请加上 `;move=IP:PORT`");
+        let name = phrase!("C-GET; add `;move=IP:PORT`", "C-GET；请加上 `;move=IP:PORT`");
         let mut progress = Progress::default();
         for incoming in contexts::for_get(&download.study.classes) {
-            let (association, id) = self.open(MODEL, name, &incoming)?;
+            let (association, id) = self.open(MODEL, name.clone(), &incoming)?;
             association.send_command(id, Elements::request(C_GET, MODEL))?;
             download.follow(association, id, C_GET, &mut progress)?;
             if !progress.has_failed_operations() || download.check(&progress).is_ok() {
@@ -68,7 +68,8 @@ impl Pacs<'_> {
 
     fn c_move(&self, download: &Download<'_>, listener: &Listener) -> Result<(), DimseError> {
         const MODEL: &str = uids::STUDY_ROOT_QUERY_RETRIEVE_INFORMATION_MODEL_MOVE;
-        let (mut association, id) = self.open(MODEL, "Study Root C-MOVE", &[])?;
+        let (mut association, id) =
+            self.open(MODEL, Message::verbatim("Study Root C-MOVE"), &[])?;
         association.socket.deliveries = Some(&listener.open);
         let request = Elements::request(C_MOVE, MODEL);
         association
@@ -164,7 +165,7 @@ impl Download<'_> {
     ) -> Result<(), DimseError> {
         let outcome = Incoming::receive(association, request, self.folder).and_then(|image| {
             if image.is_whole() && !self.study.contains(&image.instance) {
-                return Err(DimseError::Malformed(term(
+                return Err(DimseError::Malformed(phrase!(
                     "an image does not belong to the requested study",
                     "某幅图像不属于所请求的检查",
                 )));

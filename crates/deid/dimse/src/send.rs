@@ -7,7 +7,7 @@ use std::path::Path;
 
 use dicom_dictionary_std::tags;
 use medveil_dicom::exchange::{Instance, to_implicit};
-use medveil_errors::term;
+use medveil_errors::phrase;
 
 use crate::association::Association;
 use crate::command::{C_STORE, Elements, SUCCESS, is_warning};
@@ -32,35 +32,35 @@ impl<'a> OutgoingStudy<'a> {
     /// # Errors
     /// An image that is not de-identified, lacks a UID, or shares its UID with a different image.
     pub fn group(paths: impl IntoIterator<Item = &'a Path>) -> Result<Vec<Self>, DimseError> {
-        let refuse = |en, zh| Err(DimseError::NotSendable(term(en, zh)));
+        let refuse = |reason| Err(DimseError::NotSendable(reason));
         let (mut studies, mut seen) = (BTreeMap::<String, Self>::new(), BTreeMap::new());
         for path in paths {
             let instance = Instance::read(path)?;
             if !instance.is_deidentified {
-                return refuse(
+                return refuse(phrase!(
                     "Patient Identity Removed (0012,0062) of an image is not `YES`",
                     "某幅图像的“患者身份已移除”(0012,0062) 不是 `YES`",
-                );
+                ));
             }
             if instance.class.is_empty() || instance.uid.is_empty() || instance.study.is_empty() {
-                return refuse(
+                return refuse(phrase!(
                     "an image lacks its SOP class, instance or study UID (its path then has a `0` \
                      for the UID); repair or remove it in the input, and release again",
                     "某幅图像缺少 SOP 类、实例或检查的 UID（其路径中以 `0` 代替 UID）；\
                      请在输入中修复或移除该图像后重新发布",
-                );
+                ));
             }
             let study = studies.entry(instance.study.clone()).or_default();
             match seen.insert(instance.uid.clone(), path) {
                 None => study.files.push((path, instance)),
                 Some(other) if digest(other)? == digest(path)? => study.duplicates += 1,
                 Some(_) => {
-                    return refuse(
+                    return refuse(phrase!(
                         "different images share a SOP Instance UID, so the receiver would lose \
                          one; `deid` lists them",
                         "不同的图像使用了同一 SOP 实例 UID，接收方会丢失其中一幅；\
                          `deid` 会列出这些图像",
-                    );
+                    ));
                 }
             }
         }

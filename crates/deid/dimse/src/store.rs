@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 
 use medveil_dicom::exchange::{INCOMPLETE_FOLDER, Instance, file_header};
-use medveil_errors::term;
+use medveil_errors::phrase;
 use sha2::{Digest, Sha256};
 use tempfile::NamedTempFile;
 
@@ -58,7 +58,7 @@ impl Incoming {
     pub fn keep(self, folder: &Path, counts: &mut Counts) -> Result<(), DimseError> {
         self.transfer?;
         if self.instance.uid.is_empty() || self.instance.study.is_empty() {
-            return Err(DimseError::Malformed(term(
+            return Err(DimseError::Malformed(phrase!(
                 "an image has no readable study or instance UID",
                 "无法读取某幅图像的检查 UID 或实例 UID",
             )));

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use medveil_deid_core::rules::Rules;
 use medveil_errors::{Language, Message, phrase};
 use serde::Serialize;
 
@@ -62,7 +61,7 @@ impl Summary {
             vocabulary: options.vocabulary.is_some(),
             persons: persons.len(),
             linked: persons.are_linked,
-            shared_shifts: sites.iter().all(|site| Rules::of_plan(&site.plan).shares_shifts),
+            shared_shifts: sites.iter().all(|site| site.plan.links()),
             persons_at_several_sites: persons.shared(),
             persons_without_birth_year: persons.without_birth_year(),
             disagreements: persons.disagreements(),

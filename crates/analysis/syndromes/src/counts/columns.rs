@@ -6,7 +6,7 @@ use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::input::ReadReport;
 use medveil_deid_core::input::headers::{find, has_word, is_one_of, recognise};
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_errors::{phrase, term};
+use medveil_errors::phrase;
 use medveil_run::TableColumns;
 
 use super::{Cells, CountsError, Named};
@@ -87,7 +87,7 @@ impl<'a> Layout<'a> {
         let date = date.or_else(|| take(&mut free, DATE, &[Kind::EventDate])).ok_or_else(|| {
             CountsError::NoColumn {
                 file: file.into(),
-                wanted: term("days", "日期"),
+                wanted: phrase!("days", "日期"),
                 option: "date",
             }
         })?;
@@ -207,7 +207,7 @@ impl<'a> Layout<'a> {
             None if numbers.len() <= 1 => Ok(numbers),
             None => Err(CountsError::NoColumn {
                 file: table.name.clone(),
-                wanted: term("a header for case counts", "病例数"),
+                wanted: phrase!("a header for case counts", "病例数"),
                 option: "count",
             }),
         }
@@ -296,6 +296,7 @@ mod tests {
     use std::num::NonZeroUsize;
     use std::sync::atomic::AtomicBool;
 
+    use medveil_deid_core::input::ReadReport;
     use medveil_table::{Hints, Job};
 
     use crate::counts::{Counts, Named};
@@ -315,7 +316,7 @@ mod tests {
             progress: &|_| (),
         };
         let named = Named { count: count.map(str::to_owned), ..Named::default() };
-        let found = Counts::read(&[path], &named, &job).unwrap();
+        let found = Counts::read(&[path], &named, &job, &mut ReadReport::default()).unwrap();
         let sums = found.cells().map(|(cell, days)| (&cell.syndrome, days.values().sum::<f64>()));
         sums.map(|(syndrome, sum)| format!("{syndrome}={sum}")).collect()
     }

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::input::ReadReport;
 use medveil_deid_core::input::value::Spellings;
-use medveil_errors::{Coded, phrase, recall};
+use medveil_errors::{Coded, Message, phrase};
 use medveil_run::{self as dataset, DatasetError, TableColumns};
 use medveil_table::Job;
 use serde::Serialize;
@@ -67,12 +67,12 @@ pub enum CountsError {
     NoTable,
     /// A column is missing.
     #[error("{file}: no column has {wanted}; name it with `--{option}`")]
-    #[coded("counts.column", "{file}：未找到含{}的列；请用 `--{option}` 指定", recall(wanted))]
+    #[coded("counts.column", "{file}：未找到含{wanted}的列；请用 `--{option}` 指定")]
     NoColumn {
         /// The table.
         file: String,
         /// The missing content, such as `days`.
-        wanted: &'static str,
+        wanted: Message,
         /// The option that names the column.
         option: &'static str,
     },
@@ -148,16 +148,12 @@ impl Counts {
         days.len() > 2 && days.windows(2).all(|pair| (pair[1] - pair[0]) % 7 == 0)
     }
 
-    /// Reads the tables among the inputs, and adds them up.
+    /// Reads the tables among the inputs, and adds them up. The report is filled in even if reading
+    /// fails.
     ///
     /// # Errors
     /// An input that cannot be read, a column that is missing, and values that are not counts.
-    pub fn read(inputs: &[PathBuf], named: &Named, job: &Job<'_>) -> Result<Counts, CountsError> {
-        Counts::read_with_report(inputs, named, job, &mut ReadReport::default())
-    }
-
-    /// Like [`read`](Counts::read). The report is filled in even if reading fails.
-    pub fn read_with_report(
+    pub fn read(
         inputs: &[PathBuf],
         named: &Named,
         job: &Job<'_>,

@@ -70,12 +70,18 @@ impl Place {
     }
 
     fn ask(&self, text: &str) -> Result<Extract, DatabaseError> {
-        self.open().extract(&Query::new("orders".to_owned(), text).unwrap(), &LIMITS)
+        self.open()
+            .extract(&Query::new("orders".to_owned(), text).unwrap(), &LIMITS)
+            .map(|read| read.0)
     }
 }
 
 static GO_ON: AtomicBool = AtomicBool::new(false);
 static LIMITS: Limits<'static> = Limits { memory: 1 << 20, longest: 1 << 20, cancelled: &GO_ON };
+
+fn file_of(extract: Extract) -> File {
+    extract.parquet.open().into_unencrypted_file().unwrap()
+}
 
 fn connect(address: &Address) -> Result<Database, DatabaseError> {
     Database::open(address, &|_| Err(io::Error::other("nobody is asked")))
@@ -92,7 +98,7 @@ fn batches(file: File) -> Vec<RecordBatch> {
 
 /// The types of an answer, and its values as text, by column.
 fn read(extract: Extract) -> Vec<(String, DataType, Vec<String>)> {
-    let batches = batches(extract.file);
+    let batches = batches(file_of(extract));
     let schema = batches[0].schema();
     let column = |at: usize| {
         let texts = batches.iter().flat_map(|batch| {
@@ -152,7 +158,7 @@ fn long_texts_come_whole() {
         }
         let found = read(his.ask("SELECT note FROM notes ORDER BY id").unwrap());
         assert!(found[0].2 == [3, 5_000, 70_000].map(|length| "痛".repeat(length)));
-        let file = his.ask("SELECT * FROM notes ORDER BY id").unwrap().file;
+        let file = file_of(his.ask("SELECT * FROM notes ORDER BY id").unwrap());
         his.connect().load(&[Table { name: "again".to_owned(), file }], false).unwrap();
         assert!(read(his.ask("SELECT note FROM again ORDER BY id").unwrap()) == found);
         let short = Limits { longest: 4_000, ..LIMITS };
@@ -178,9 +184,9 @@ fn what_is_asked_changes_nothing_and_sees_one_state() {
             assert!(error.contains("read-only transaction"), "{error}");
 
             let database = his.open();
-            assert_eq!(database.extract(&Query::table("a"), &LIMITS).unwrap().rows, 1);
+            assert_eq!(database.extract(&Query::table("a"), &LIMITS).unwrap().0.rows, 1);
             his.run("INSERT INTO a VALUES (2)");
-            assert_eq!(database.extract(&Query::table("a"), &LIMITS).unwrap().rows, 1);
+            assert_eq!(database.extract(&Query::table("a"), &LIMITS).unwrap().0.rows, 1);
         }
         let error = Query::new("a".to_owned(), "DELETE FROM a").unwrap_err().to_string();
         assert!(error.contains("`DELETE`"), "{error}");
@@ -218,10 +224,8 @@ fn text_in_another_encoding_is_refused_with_its_row_and_column() {
     // The second one is the first in GBK.
     his.run("INSERT INTO a VALUES ('内科'), (CAST(x'c4dabfc6' AS text))");
     let error = his.ask("SELECT department FROM a").unwrap_err();
-    assert!(
-        matches!(&error, DatabaseError::Text { row: 2, column, .. } if column == "department"),
-        "{error}"
-    );
+    assert!(matches!(error, DatabaseError::Text(_)), "{error}");
+    assert!(error.to_string().contains("row 2, column `department`"), "{error}");
 }
 
 #[test]
@@ -232,7 +236,7 @@ fn unreadable_cells_are_counted_and_emptied_only_as_far_as_accepted() {
     his.run("INSERT INTO a VALUES ('内科'), (char(65533)), (NULL), (CAST(x'c4dabfc6' AS text))");
     let accepting = |list: &str| {
         let address = format!("{};accept-loss={list}", his.address).parse().unwrap();
-        connect(&address).unwrap().extract_with_losses(&Query::table("a"), &LIMITS)
+        connect(&address).unwrap().extract(&Query::table("a"), &LIMITS)
     };
     for list in ["a.ward:1", "a.other:9"] {
         let error = accepting(list).unwrap_err().to_string();
@@ -240,8 +244,7 @@ fn unreadable_cells_are_counted_and_emptied_only_as_far_as_accepted() {
     }
     let (extract, losses) = accepting("a.ward:2").unwrap();
     assert_eq!((extract.rows, losses[0].cells, losses[0].first_row), (4, 2, 2));
-    let file = extract.parquet.open().into_unencrypted_file().unwrap();
-    let wards = read(Extract { file, rows: extract.rows }).remove(0).2;
+    let wards = read(extract).remove(0).2;
     assert!(wards[0] == "内科" && wards[1] == wards[2] && wards[3] == wards[2]);
 }
 
@@ -266,7 +269,7 @@ fn a_release_is_written_whole_or_not_at_all() {
     for his in Place::all("releases") {
         his.run("CREATE TABLE a (id integer, name varchar(20), born date, cost decimal(8,2))");
         his.run("INSERT INTO a VALUES (1, '张伟', '1950-02-28', 5.60), (2, NULL, NULL, NULL)");
-        let extract = || his.ask("SELECT * FROM a ORDER BY id").unwrap().file;
+        let extract = || file_of(his.ask("SELECT * FROM a ORDER BY id").unwrap());
         let table = |name: &str| Table { name: name.to_owned(), file: extract() };
         let open = || his.connect();
         assert_eq!(open().load(&[table("order"), table("b")], false).unwrap(), 4);
@@ -307,11 +310,11 @@ fn chinese_statements_names_and_values_stay_whole_in_both_directions() {
         let one = read(his.ask("SELECT 身高 FROM 头痛 WHERE 高血压 = '高高高'").unwrap());
         assert_eq!((one[0].0.as_str(), &one[0].2[..]), ("身高", &["1".to_owned()][..]));
 
-        let whole = |name: &str| his.open().extract(&Query::table(name), &LIMITS).unwrap();
+        let whole = |name: &str| his.open().extract(&Query::table(name), &LIMITS).unwrap().0;
         let found = read(whole("头痛"));
         assert_eq!(found[0].0, "高血压");
         assert_eq!(found[0].2, ["高高高", "痛", "", "-", "𠮷😀"]);
-        let table = Table { name: "高 痛".to_owned(), file: whole("头痛").file };
+        let table = Table { name: "高 痛".to_owned(), file: file_of(whole("头痛")) };
         his.connect().load(&[table], false).unwrap();
         assert_eq!(read(whole("高 痛")), found);
     }
@@ -358,7 +361,7 @@ fn many_rows_with_nulls_are_written_as_they_are() {
         let rows: Vec<String> = (0..2500).map(row).collect();
         his.run(&format!("INSERT INTO a VALUES {}", rows.join(", ")));
         let all = |name: &str| his.ask(&format!("SELECT * FROM {name} ORDER BY id")).unwrap();
-        let table = Table { name: "b".to_owned(), file: all("a").file };
+        let table = Table { name: "b".to_owned(), file: file_of(all("a")) };
         assert_eq!(his.connect().load(&[table], false).unwrap(), 2500);
         let values = |name| read(all(name)).into_iter().map(|column| column.2).collect::<Vec<_>>();
         assert!(values("a") == values("b"));
@@ -435,7 +438,7 @@ fn values_of_mariadb_stay_exact_in_both_directions() {
     let nulls = columns.map(|_| "NULL").join(", ");
     let rows = format!("({}), ({nulls}), ({nulls})", columns.map(|column| column.1).join(", "));
     his.run(&format!("INSERT INTO a VALUES {}", vec![rows; 100].join(", ")));
-    let file = his.ask("SELECT * FROM a").unwrap().file;
+    let file = file_of(his.ask("SELECT * FROM a").unwrap());
     his.connect().load(&[Table { name: "b".to_owned(), file }], false).unwrap();
     for query in ["SELECT * FROM a", "SELECT * FROM b"] {
         let found = read(his.ask(query).unwrap());
@@ -457,7 +460,7 @@ fn reading_mariadb_changes_nothing_and_sees_one_state() {
     assert!(error.contains("READ ONLY transaction"), "{error}");
     let database = his.open();
     his.run("INSERT INTO a VALUES (2)");
-    assert_eq!(database.extract(&Query::table("a"), &LIMITS).unwrap().rows, 1);
+    assert_eq!(database.extract(&Query::table("a"), &LIMITS).unwrap().0.rows, 1);
 }
 
 #[test]
@@ -520,7 +523,7 @@ fn chinese_from_postgresql_is_exact_or_refused() {
         let found = connect(&address.parse().unwrap())
             .and_then(|database| database.extract(&Query::table("a"), &LIMITS));
         match refusal {
-            None => assert_eq!(read(found.unwrap())[0].2, ["高血压"], "{address}"),
+            None => assert_eq!(read(found.unwrap().0)[0].2, ["高血压"], "{address}"),
             Some(cause) => {
                 let error = found.unwrap_err().to_string();
                 assert!(error.contains(cause), "{address}: {error}");
@@ -535,7 +538,8 @@ fn a_table_of_mariadb_that_would_lose_values_keeps_its_rows() {
     let his = Place::mariadb("losses");
     his.run("ALTER DATABASE losses CHARACTER SET latin1");
     let names = "SELECT 'a' AS name UNION ALL SELECT '高血压'";
-    let table = |name: &str| Table { name: name.to_owned(), file: his.ask(names).unwrap().file };
+    let table =
+        |name: &str| Table { name: name.to_owned(), file: file_of(his.ask(names).unwrap()) };
     for (name, shape) in [
         ("short", "(name varchar(2) character set utf8mb4)"),
         ("latin", "(name varchar(9))"),
@@ -560,7 +564,7 @@ fn a_wide_table_fits_into_mariadb() {
     let lengths = (0..120).map(|at| [20, 60, 300, 1000][at % 4]).enumerate();
     let columns = lengths.map(|(at, length)| format!("REPEAT('a', {length}) AS c{at}"));
     let query = format!("SELECT {}", columns.collect::<Vec<_>>().join(", "));
-    let table = Table { name: "a".to_owned(), file: his.ask(&query).unwrap().file };
+    let table = Table { name: "a".to_owned(), file: file_of(his.ask(&query).unwrap()) };
     his.connect().load(&[table], false).unwrap();
     assert!(read(his.ask("SELECT * FROM a").unwrap()) == read(his.ask(&query).unwrap()));
 }
@@ -581,7 +585,7 @@ fn rows_a_second() {
     let limits = Limits { memory: 1 << 30, ..LIMITS };
     for _ in 0..3 {
         let start = std::time::Instant::now();
-        let extract = his.open().extract(&Query::table("visits"), &limits).unwrap();
+        let (extract, _) = his.open().extract(&Query::table("visits"), &limits).unwrap();
         let seconds = start.elapsed().as_secs_f64();
         eprintln!(
             "{} rows of 10 columns in {seconds:.1} s: {:.0} a second",
