@@ -181,8 +181,6 @@ pub struct Config {
     pub directory: PathBuf,
     /// The address on which it listens for peers.
     pub listen: SocketAddr,
-    /// Has no effect. Peers may connect from any address, since their keys identify them.
-    pub any_source_address: bool,
     /// The number of threads that run the node.
     pub threads: usize,
 }

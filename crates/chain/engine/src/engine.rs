@@ -247,7 +247,7 @@ fn run(
     snapshot: Option<Snapshot>,
     activity: Arc<Activity>,
 ) {
-    let Config { chain, directory, listen, any_source_address: _, threads } = config;
+    let Config { chain, directory, listen, threads } = config;
     let runtime = tokio::Config::new()
         .with_storage_directory(directory)
         .with_worker_threads(threads.max(1))

@@ -41,7 +41,6 @@
 //!     chain,
 //!     directory: "data".into(),
 //!     listen: "127.0.0.1:7000".parse()?,
-//!     any_source_address: false,
 //!     threads: 2,
 //! };
 //! let engine = Engine::start(config, machine, None)?;

@@ -471,15 +471,7 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
             let head = commonware_macros::select! {
                 head = self.wait_for_head(context, from) => { head },
                 _ = context.sleep(SNAPSHOT_TIMEOUT) => {
-                    let message = medveil_errors::phrase!(
-                        "no certified block arrived within {} seconds; check with `medveil node \
-                         status` that the node is connected and up to date, then try again",
-                        "{} 秒内未收到已确认的区块；请用 `medveil node status` \
-                         确认节点已连接并完成同步，然后重试",
-                        SNAPSHOT_TIMEOUT.as_secs()
-                    );
-                    let text = message.into_string(medveil_errors::Language::En);
-                    return Err(SnapshotError::State(text));
+                    return Err(SnapshotError::Timeout { seconds: SNAPSHOT_TIMEOUT.as_secs() });
                 },
             };
             let (height, databases) =

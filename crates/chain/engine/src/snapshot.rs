@@ -76,6 +76,12 @@ pub enum SnapshotError {
     /// The node cannot read the state now.
     #[error("the state cannot be read: {0}")]
     State(String),
+    /// The node has no final block from which to take the state.
+    #[error("no certified block arrived within {seconds} seconds")]
+    Timeout {
+        /// The time for which it has waited.
+        seconds: u64,
+    },
     /// The node is not running.
     #[error("the node is not running")]
     Stopped,

@@ -58,9 +58,6 @@ pub use reading::{At, History, Period, Reading, Statement, Until};
 pub use subject::{Form, Subject, SubjectError, Value};
 pub use words::Words;
 
-// The name in version 0.1, for programs written against it.
-pub use error::ReadError as Refused;
-
 use medveil_chain::{Claim, Evidence, StateProof, ValidatorSet};
 use medveil_ledger::{Genesis, state::validators::Validator};
 use reading::Fact;

@@ -10,7 +10,7 @@ use crate::affected::{Affected, class_names, patient_range};
 use crate::records::Records;
 use crate::referrals::OpenedReferrals;
 
-/// The impact of an incident. Other crates construct [`Affected`], so that cannot gain fields.
+/// The impact of an incident.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Impact {

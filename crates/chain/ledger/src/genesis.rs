@@ -83,9 +83,6 @@ fn default_epoch_length() -> u64 {
     1000
 }
 
-// The name in version 0.1, for programs that still use it.
-pub use GenesisRefusal as GenesisFault;
-
 refusals! {
     /// The reasons why a genesis is invalid.
     pub enum GenesisRefusal in "genesis" {

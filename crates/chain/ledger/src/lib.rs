@@ -152,6 +152,3 @@ pub use signature::{RelyingParty, Signature, SignatureRefusal, SigningKey, verif
 pub use state::key::Key;
 pub use state::{Missing, Snapshot, Versioned};
 pub use transaction::{Body, MAX_TRANSACTION_BYTES, Transaction, Verified};
-
-// The name in version 0.1, for programs written against it.
-pub use signature::SignatureRefusal as SignatureFault;

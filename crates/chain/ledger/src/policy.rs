@@ -18,9 +18,6 @@ use crate::terms::ConsentMode;
 
 pub use medveil_policy::{Policies, PolicyError, SCHEMA, limits};
 
-// The name in version 0.1, for programs that still use it.
-pub use medveil_policy::PolicyError as Fault;
-
 refusals! {
     /// The reasons why a text is not a policy of a contract.
     pub enum PolicyRefusal in "contract" {

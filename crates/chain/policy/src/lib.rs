@@ -74,8 +74,5 @@ pub use error::{PolicyError, Position};
 pub use memo::compiled;
 pub use question::{Dataset, Question, Released, Step};
 
-// The name in version 0.1, for programs written against it.
-pub use error::PolicyError as Fault;
-
 /// The schema of policies, in Cedar's language.
 pub const SCHEMA: &str = include_str!("contract.cedarschema");

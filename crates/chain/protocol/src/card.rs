@@ -3,6 +3,7 @@
 
 use std::{collections::BTreeSet, io::Read as _, net::SocketAddr, path::Path};
 
+use medveil_errors::{Message, phrase};
 use medveil_ledger::{
     Digest, OrganisationId, PublicKey,
     genesis::Member,
@@ -77,7 +78,10 @@ impl Card {
         }
         let shown = path.display().to_string();
         if text.len() as u64 > MAX_BYTES {
-            return Err(Refusal::file(path, "a card has at most 64 KiB"));
+            return Err(Refusal::file(
+                path,
+                phrase!("a card has at most 64 KiB", "成员卡最大为 64 KiB"),
+            ));
         }
         let Version { format } = parse_toml(text, &shown)?;
         if format > FORMAT {
@@ -92,19 +96,25 @@ impl Card {
     ///
     /// # Errors
     /// The first fault.
-    pub fn check(&self) -> Result<(), &'static str> {
+    pub fn check(&self) -> Result<(), Message> {
         if self.administrators.is_empty() {
-            Err("a card needs an administrator")
+            Err(phrase!("a card needs an administrator", "成员卡须有管理员"))
         } else if !self.administrators.iter().chain(&self.custodian).all(PublicKey::check) {
-            Err("invalid public key")
+            Err(phrase!("invalid public key", "公钥无效"))
         } else if self.custodian.is_some_and(|key| self.administrators.contains(&key)) {
-            Err("the custodian has an administrator's key")
+            Err(phrase!("the custodian has an administrator's key", "托管账户不能使用管理员的密钥"))
         } else if self.seat.is_some() != self.custodian.is_some() {
-            Err("a card has both `seat` and `custodian`, or neither")
+            Err(phrase!(
+                "a card has both `seat` and `custodian`, or neither",
+                "成员卡须同时有 `seat` 和 `custodian`，或两者都没有"
+            ))
         } else if self.claim.as_ref().is_some_and(|claim| Some(claim.seat()) != self.seat) {
-            Err("`claim` is for another seat")
+            Err(phrase!("`claim` is for another seat", "`claim` 属于其他席位"))
         } else if self.seat.as_ref().is_some_and(|seat| http_address(&seat.address).is_none()) {
-            Err("the port must be below 65535, since HTTP uses the next one")
+            Err(phrase!(
+                "the port must be below 65535, since HTTP uses the next one",
+                "端口须小于 65535，因为 HTTP 使用下一个端口"
+            ))
         } else {
             Ok(())
         }

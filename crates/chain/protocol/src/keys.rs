@@ -12,6 +12,7 @@ use std::{
     path::Path,
 };
 
+use medveil_errors::phrase;
 use medveil_ledger::{AccountId, PublicKey, SigningKey, Suite};
 use medveil_vault::keys::{Passphrase, is_locked, unlock};
 use serde::{Deserialize, Deserializer};
@@ -288,7 +289,7 @@ pub fn read_text(path: &Path) -> Result<Zeroizing<String>, Refusal> {
     }
     match std::str::from_utf8(&bytes) {
         Ok(text) => Ok(Zeroizing::new(text.to_owned())),
-        Err(_) => Err(Refusal::file(path, "is no text")),
+        Err(_) => Err(Refusal::file(path, phrase!("is no text", "不是文本文件"))),
     }
 }
 
@@ -316,7 +317,8 @@ pub(crate) fn first_line(
     let Some(bytes) = bytes else { return Ok(None) };
     let line = bytes.split(|byte| matches!(byte, b'\r' | b'\n')).next().unwrap_or_default();
     let named = file.map_or_else(|| variable.into(), Path::to_path_buf);
-    let text = std::str::from_utf8(line).map_err(|_| Refusal::file(&named, "is no text"))?;
+    let text = std::str::from_utf8(line)
+        .map_err(|_| Refusal::file(&named, phrase!("is no text", "不是文本文件")))?;
     Ok((!text.is_empty()).then(|| Zeroizing::new(text.to_owned())))
 }
 

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use medveil_errors::recall;
+use medveil_errors::{Coded, Message};
 use medveil_words::{Language, reasons};
 
 reasons! {
@@ -13,8 +13,8 @@ reasons! {
     File {
         /// The path.
         path: String,
-        /// The system's error.
-        error: String
+        /// The reason.
+        error: Message
     } = "node.file", "{path}: {error}", "{path}：{error}";
     /// The disk is full.
     DiskFull {
@@ -360,7 +360,7 @@ reasons! {
         /// The file.
         path: String,
         /// The reason.
-        error: String
+        error: Message
     } = "node.snapshot", "{path}: {error}", "{path}：快照不可用：{error}";
     /// The folder is not empty, but a snapshot can only be restored into an empty one.
     NotEmpty {
@@ -409,14 +409,14 @@ impl Refusal {
     pub fn chinese(&self) -> String {
         let mut translated = self.clone();
         if let Refusal::File { error, .. } | Refusal::Snapshot { error, .. } = &mut translated {
-            *error = recall(error).in_language(Language::Zh).to_owned();
+            *error = Message::verbatim(error.in_language(Language::Zh));
         }
         translated.words().zh
     }
 
     /// The refusal for a fault of a file or folder.
-    pub fn file(path: &std::path::Path, error: impl fmt::Display) -> Self {
-        Refusal::File { path: path.display().to_string(), error: error.to_string() }
+    pub fn file(path: &std::path::Path, error: impl Coded) -> Self {
+        Refusal::File { path: path.display().to_string(), error: error.to_message() }
     }
 }
 

@@ -18,7 +18,7 @@ use std::{
     time::Duration,
 };
 
-use medveil_errors::{Language, Message, term};
+use medveil_errors::{Message, phrase};
 use medveil_run::temporary::PrivateFolder;
 use rusqlite::{Connection, OpenFlags};
 use serde::{Deserialize, Serialize};
@@ -85,7 +85,7 @@ impl Folder {
         {
             return Err(Refusal::file(
                 out,
-                term(
+                phrase!(
                     "a backup cannot be inside a folder that it saves",
                     "备份不能保存在被备份的文件夹内",
                 ),
@@ -116,7 +116,7 @@ impl Folder {
         backup_history::copy(&self.data(), &work.join("node/data"), out, height);
 
         let manifest = Manifest { format: FORMAT, files: checksums(&work)? };
-        let manifest = serde_json::to_vec_pretty(&manifest).map_err(fault(out))?;
+        let manifest = serde_json::to_vec_pretty(&manifest).map_err(quoted(out))?;
         replace(&work.join(MANIFEST), &manifest).map_err(fault(out))?;
         fs::rename(&work, out).map_err(fault(out))?;
         sync_folder(out)?;
@@ -180,10 +180,10 @@ impl Folder {
             }
             Response::Refused(reason) => {
                 let message = Message::new(medveil_errors::OTHER, reason.english, reason.chinese);
-                Err(Refusal::file(self.root(), message.into_string(Language::En)))
+                Err(Refusal::file(self.root(), message))
             }
             Response::Status { .. } => {
-                Err(Refusal::file(self.root(), term("unexpected answer", "节点响应异常")))
+                Err(Refusal::file(self.root(), phrase!("unexpected answer", "节点响应异常")))
             }
         }
     }
@@ -220,7 +220,7 @@ fn pause(custodian: &Path) -> Result<File, Refusal> {
     }
     Err(Refusal::file(
         custodian,
-        term("timed out waiting for the custodian", "等待数据托管服务超时"),
+        phrase!("timed out waiting for the custodian", "等待数据托管服务超时"),
     ))
 }
 
@@ -261,10 +261,10 @@ fn copy_tree(
             match entry.and_then(|entry| Ok((entry.metadata()?, entry.into_path()))) {
                 // A running node deletes shards and seeds.
                 Err(error) if error.path().is_some_and(is_deleted) => continue,
-                found => found.map_err(fault(from))?,
+                found => found.map_err(quoted(from))?,
             };
         let mut target = to.to_owned();
-        target.extend(path.strip_prefix(from).map_err(fault(&path))?);
+        target.extend(path.strip_prefix(from).map_err(quoted(&path))?);
         let inode = (metadata.dev(), metadata.ino());
         if metadata.is_dir() {
             create_private(&target)?;
@@ -312,11 +312,11 @@ fn copy_live(from: &Path, to: &Path) -> io::Result<()> {
 fn verify(backup: &Path) -> Result<Manifest, Refusal> {
     let path = backup.join(MANIFEST);
     let text = fs::read(&path).map_err(fault(&path))?;
-    let manifest: Manifest = serde_json::from_slice(&text).map_err(fault(&path))?;
+    let manifest: Manifest = serde_json::from_slice(&text).map_err(quoted(&path))?;
     if manifest.format != FORMAT {
         return Err(Refusal::file(
             &path,
-            term(
+            phrase!(
                 "unknown backup format; use a newer version",
                 "无法识别备份格式，请使用更新的版本",
             ),
@@ -326,7 +326,7 @@ fn verify(backup: &Path) -> Result<Manifest, Refusal> {
     match listed.keys().chain(found.keys()).find(|name| listed.get(*name) != found.get(*name)) {
         Some(name) => Err(Refusal::file(
             &backup.join(name),
-            term("damaged backup: checksum mismatch", "备份已损坏：校验和不符"),
+            phrase!("damaged backup: checksum mismatch", "备份已损坏：校验和不符"),
         )),
         None => Ok(manifest),
     }
@@ -335,8 +335,8 @@ fn verify(backup: &Path) -> Result<Manifest, Refusal> {
 fn checksums(backup: &Path) -> Result<BTreeMap<PathBuf, String>, Refusal> {
     let (mut sums, mut buffer) = (BTreeMap::new(), vec![0; 1 << 16]);
     for entry in WalkDir::new(backup).follow_links(true) {
-        let path = entry.map_err(fault(backup))?.into_path();
-        let name = path.strip_prefix(backup).map_err(fault(&path))?;
+        let path = entry.map_err(quoted(backup))?.into_path();
+        let name = path.strip_prefix(backup).map_err(quoted(&path))?;
         if path.is_file() && name != Path::new(MANIFEST) {
             let (mut file, mut hash) = (File::open(&path).map_err(fault(&path))?, Sha256::new());
             while let read @ 1.. = file.read(&mut buffer).map_err(fault(&path))? {
@@ -359,6 +359,11 @@ fn require_absent(path: &Path) -> Result<(), Refusal> {
     Ok(())
 }
 
-fn fault<E: std::fmt::Display>(path: &Path) -> impl FnOnce(E) -> Refusal {
+fn fault(path: &Path) -> impl FnOnce(io::Error) -> Refusal {
     move |error| Refusal::file(path, error)
+}
+
+/// Like [`fault`], for the error of a library, which has no translation.
+fn quoted<E: std::error::Error>(path: &Path) -> impl FnOnce(E) -> Refusal {
+    move |error| Refusal::file(path, Message::verbatim(error))
 }

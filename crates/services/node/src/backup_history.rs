@@ -2,7 +2,7 @@
 
 use std::{os::unix::fs::MetadataExt as _, path::Path};
 
-use medveil_errors::{Language, recall};
+use medveil_errors::Language;
 use medveil_protocol::{Backup, Notice, build};
 
 use crate::{Node, Refusal, clock::now_ms, json_file};
@@ -91,8 +91,8 @@ fn failure(refusal: &Refusal) -> Notice {
         Refusal::Exists { .. } => {
             ("the destination already exists".into(), "目标位置已存在".into())
         }
-        Refusal::File { error, .. } if !error.contains('/') => {
-            let zh = recall(error).in_language(Language::Zh).to_owned();
+        Refusal::File { error, .. } if !error.to_string().contains('/') => {
+            let zh = error.in_language(Language::Zh);
             (format!("cannot copy the files: {error}"), format!("无法复制文件：{zh}"))
         }
         _ => ("see the output of the backup command".into(), "请查看备份命令的输出".into()),
@@ -102,11 +102,13 @@ fn failure(refusal: &Refusal) -> Notice {
 
 #[cfg(test)]
 mod tests {
+    use medveil_errors::phrase;
+
     use super::*;
 
     #[test]
     fn the_cause_of_a_failure_is_translated() {
-        let refusal = Refusal::file(Path::new("data"), medveil_errors::term("too slow", "超时"));
+        let refusal = Refusal::file(Path::new("data"), phrase!("too slow", "超时"));
         assert_eq!(refusal.chinese(), "data：超时");
         assert_eq!(failure(&refusal).detail_zh, "无法复制文件：超时");
     }
@@ -121,8 +123,10 @@ mod tests {
         };
         record(data, out, backup).unwrap();
         for _ in 0..=KEPT {
-            record(data, out, || Err(Refusal::file(Path::new("a/b.dcm"), "disk full")))
-                .unwrap_err();
+            record(data, out, || {
+                Err(Refusal::file(Path::new("a/b.dcm"), phrase!("disk full", "磁盘已满")))
+            })
+            .unwrap_err();
         }
         let history = read(data).unwrap();
         assert_eq!((history.len(), history[KEPT].height), (KEPT + 1, Some(7)));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use medveil_errors::{Message, phrase};
 use medveil_ledger::{Genesis, OrganisationId, PublicKey, state::validators::Address};
 pub use medveil_protocol::card::{Card, http_address};
 
@@ -30,7 +31,10 @@ impl Folder {
             return Err(Refusal::Exists { path: path.display().to_string() });
         }
         let (Some(seat), Some(custodian)) = (&card.seat, card.custodian) else {
-            return Err(Refusal::file(self.root(), "the card has no node"));
+            return Err(Refusal::file(
+                self.root(),
+                phrase!("the card has no node", "成员卡中没有节点"),
+            ));
         };
         let first = First {
             organisation: card.organisation,
@@ -39,12 +43,12 @@ impl Folder {
             custodian,
             listen: listen(Some(&seat.address)),
             http: listen(http_address(&seat.address).as_ref()),
-            any_source_address: true,
             members,
         };
         let mut settings = first.to_toml();
         if let Some(tls) = tls {
-            let section = toml::to_string(tls).map_err(|error| Refusal::file(&path, error))?;
+            let section = toml::to_string(tls)
+                .map_err(|error| Refusal::file(&path, Message::verbatim(error)))?;
             settings += &format!("\n[tls]\n{section}");
         }
         // The settings come last, so an interrupted call can be repeated.

@@ -14,8 +14,8 @@ use medveil_vault::store::{self, Connection};
 use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 
 use crate::{
-    alerts::{AlertSection, AlertSettings},
-    notifications::MailSettings,
+    alerts::AlertSettings,
+    oidc::OidcSettings,
     refusal::{Refusal, parse_toml},
 };
 
@@ -78,9 +78,9 @@ pub struct Settings {
     /// Early warning. Without this section, regulators' nodes watch with the built-in rules.
     #[serde(default)]
     pub alerts: AlertSettings,
-    /// Has no effect. Peers may connect from any address, since their keys identify them.
-    #[serde(default)]
-    pub any_source_address: bool,
+    /// Stored files have this line. Its value is not used, since keys identify the peers.
+    #[serde(default, rename = "any-source-address")]
+    _any_source_address: bool,
     /// The settings of the log.
     #[serde(default)]
     pub log: Log,
@@ -137,33 +137,22 @@ pub struct Tls {
 }
 
 /// The settings for read access to the ledger over HTTP.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(from = "ApiSection")]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Api {
     /// Whether everybody who reaches the address may read everything. Otherwise, holders of the
     /// operator token do, and others sign in. New folders say `false`; older ones say nothing and
     /// stay open, so that their clients keep working.
     pub open: bool,
-}
-
-/// All of `[api]`. Other crates construct [`Api`], so it cannot gain fields.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct ApiSection {
-    open: bool,
-    pub(crate) trust_loopback: Option<bool>,
-    pub(crate) oidc: Option<crate::oidc::OidcSettings>,
-}
-
-impl From<ApiSection> for Api {
-    fn from(section: ApiSection) -> Self {
-        Self { open: section.open }
-    }
+    /// Whether local requests may read everything without the operator token.
+    pub trust_loopback: Option<bool>,
+    /// The identity provider with which staff sign in.
+    pub(crate) oidc: Option<OidcSettings>,
 }
 
 impl Default for Api {
     fn default() -> Self {
-        Self { open: true }
+        Self { open: true, trust_loopback: None, oidc: None }
     }
 }
 
@@ -330,27 +319,6 @@ impl Settings {
     }
 }
 
-/// Reads `[api]` from a settings file.
-pub(crate) fn api_section(path: &Path) -> Result<Option<ApiSection>, Refusal> {
-    #[derive(Deserialize)]
-    struct Sections {
-        api: Option<ApiSection>,
-    }
-    let text = read_text(path)?;
-    let sections: Sections = parse_toml(&text, &path.display().to_string())?;
-    Ok(sections.api)
-}
-
-/// Reads `[alerts.mail]` from a settings file.
-pub(crate) fn mail_section(path: &Path) -> Result<Option<MailSettings>, Refusal> {
-    #[derive(Deserialize)]
-    struct Sections {
-        alerts: Option<AlertSection>,
-    }
-    let sections: Sections = parse_toml(&read_text(path)?, &path.display().to_string())?;
-    Ok(sections.alerts.and_then(|alerts| alerts.mail))
-}
-
 /// Reads a file that an operator may have edited, in any encoding.
 pub(crate) fn read_text(path: &Path) -> Result<String, Refusal> {
     let text = medveil_deid_core::input::read_text(path, medveil_deid_core::input::MAX_TEXT_BYTES);
@@ -373,8 +341,6 @@ pub struct First<'a> {
     pub listen: SocketAddr,
     /// The address on which it answers HTTP requests.
     pub http: SocketAddr,
-    /// See [`Settings::any_source_address`].
-    pub any_source_address: bool,
     /// See [`Settings::members`].
     pub members: &'a BTreeMap<OrganisationId, Address>,
 }
@@ -382,8 +348,7 @@ pub struct First<'a> {
 impl First<'_> {
     /// The text of the file.
     pub fn to_toml(&self) -> String {
-        let Self { organisation, name, key, custodian, listen, http, any_source_address, members } =
-            self;
+        let Self { organisation, name, key, custodian, listen, http, members } = self;
         let members: String = members
             .iter()
             .filter(|(member, _)| *member != organisation)
@@ -418,10 +383,6 @@ listen = "{listen}"
 # 人员和程序访问节点的地址，其他成员的节点也向此地址发送分片。
 # 未配置证书（见下）时不加密：请置于自己的反向代理之后。
 http = "{http}"
-
-# Members may connect from any address: who may is decided by keys.
-# This line has no effect any more.
-any-source-address = {any_source_address}
 
 # The readers of the ledger at `http`.
 # With `open = false`, local programs that can read data/operator.token read everything.
@@ -568,7 +529,6 @@ mod tests {
             custodian: SigningKey::ed25519([2; 32]).public(),
             listen: "0.0.0.0:7001".parse().unwrap(),
             http: "127.0.0.1:8080".parse().unwrap(),
-            any_source_address: true,
             members: &BTreeMap::from([(
                 OrganisationId::new("hospital-2").unwrap(),
                 "10.0.0.2:8080".parse().unwrap(),
@@ -582,11 +542,16 @@ mod tests {
     }
 
     #[test]
+    fn a_stored_file_may_have_the_line_on_source_addresses() {
+        let stored = format!("any-source-address = true\n{}", first());
+        assert_eq!(parse(&stored).unwrap().listen, parse(&first()).unwrap().listen);
+    }
+
+    #[test]
     fn the_first_file_is_understood_and_its_comments_tell_the_defaults() {
         let text = first();
         let settings = parse(&text).unwrap();
         assert_eq!(settings.organisation.to_string(), "hospital-1");
-        assert!(settings.any_source_address);
         assert_eq!(settings.members.len(), 1);
         // Every setting in a comment is valid once its comment mark is removed.
         let all: String = text

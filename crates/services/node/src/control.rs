@@ -10,7 +10,8 @@ use std::{
     time::Duration,
 };
 
-use medveil_errors::{Language, phrase, recall};
+use medveil_engine::SnapshotError;
+use medveil_errors::{Message, phrase};
 use medveil_protocol::Voting;
 use medveil_words::Words;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -208,14 +209,23 @@ async fn snapshot(node: &Node, path: &Path) -> Response {
         }
         Err(error) => refused(&Refusal::Snapshot {
             path: path.display().to_string(),
-            error: match error {
-                medveil_engine::SnapshotError::State(cause) => {
-                    phrase!("the state cannot be read: {}", "无法读取账本状态：{}", recall(&cause))
-                        .into_string(Language::En)
-                }
-                other => other.to_string(),
-            },
+            error: snapshot_fault(error),
         }),
+    }
+}
+
+fn snapshot_fault(error: SnapshotError) -> Message {
+    match error {
+        SnapshotError::Timeout { seconds } => phrase!(
+            "the state cannot be read: no certified block arrived within {seconds} seconds; check \
+             with `medveil node status` that the node is connected and up to date, then try again",
+            "无法读取账本状态：{seconds} 秒内未收到已确认的区块；请用 `medveil node status` \
+             确认节点已连接并完成同步，然后重试"
+        ),
+        SnapshotError::State(cause) => {
+            phrase!("the state cannot be read: {cause}", "无法读取账本状态：{cause}")
+        }
+        other => Message::verbatim(other),
     }
 }
 

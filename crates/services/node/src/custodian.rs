@@ -222,10 +222,6 @@ impl Vault for NodeVault {
         self.ledger.runtime.block_on(self.custody.plan(digest)).is_some()
     }
 
-    fn runs_version_0_2(&self, member: OrganisationId) -> bool {
-        self.ledger.runtime.block_on(self.custody.runs_version_0_2(member))
-    }
-
     fn evaluate(
         &self,
         holders: &[OrganisationId],
@@ -292,9 +288,6 @@ pub fn deposit_folder(
         _ => Ok(object),
     }
 }
-
-// The name in version 0.1, for programs written against it.
-pub use deposit_folder as keep_folder;
 
 /// Removes the files that an interrupted [`deposit_folder`] has left: the bundles of an object and
 /// their keys.

@@ -4,6 +4,7 @@
 use std::{io::ErrorKind, path::PathBuf};
 
 use medveil_custodian::DatasetSettings;
+use medveil_errors::phrase;
 use medveil_ledger::Slug;
 
 use crate::{Folder, Refusal, Settings, refusal::parse_toml};
@@ -37,7 +38,10 @@ impl Folder {
         for dataset in self.added_datasets()? {
             let known = &mut settings.releases.get_or_insert_default().datasets;
             if known.iter().any(|known| known.label == dataset.label) {
-                return Err(Refusal::file(&self.dataset_file(dataset.label), "duplicate label"));
+                return Err(Refusal::file(
+                    &self.dataset_file(dataset.label),
+                    phrase!("duplicate label", "标签重复"),
+                ));
             }
             known.push(dataset);
         }

@@ -24,12 +24,13 @@ use std::{
 };
 
 use medveil_engine::{BlockLimits, MempoolLimits, Peer, Retention, Snapshot};
+use medveil_errors::{Message, phrase};
 use medveil_ledger::{AccountId, ChainId, Genesis, OrganisationId, PublicKey};
 use medveil_vault::store::MemberStore;
 
 use crate::{
     AccountKey, Agent, OperatorToken, Rules, backup_history,
-    config::{Bounded, Settings, api_section},
+    config::{Api, Bounded, Settings},
     custody, disk_check,
     files::create_private,
     keys::{KeyFile, Kind, passphrase_of},
@@ -137,19 +138,9 @@ impl Folder {
         self.with_added_datasets(Settings::read(&self.settings_file())?)
     }
 
-    /// Reads `trust-loopback` under `[api]` in `node.toml`: whether local requests may read
-    /// everything without the [`OperatorToken`]. `None` if it is not set.
-    ///
-    /// # Errors
-    /// As [`Folder::settings`].
-    pub fn trust_loopback(&self) -> Result<Option<bool>, Refusal> {
-        Ok(api_section(&self.settings_file())?.and_then(|api| api.trust_loopback))
-    }
-
-    /// Reads `[api.oidc]`, and checks that its secret can be read.
-    fn oidc(&self) -> Result<Option<OidcSettings>, Refusal> {
-        let api = api_section(&self.settings_file())?;
-        let Some(mut oidc) = api.and_then(|api| api.oidc) else { return Ok(None) };
+    /// The settings of `[api.oidc]`, if its secret can be read.
+    fn oidc(&self, api: &Api) -> Result<Option<OidcSettings>, Refusal> {
+        let Some(mut oidc) = api.oidc.clone() else { return Ok(None) };
         oidc.client_secret_file = oidc.client_secret_file.map(|path| self.root.join(path));
         oidc.client_secret()?;
         Ok(Some(oidc))
@@ -403,7 +394,7 @@ impl Opened {
         // If the address were in use, the engine would panic. So it is tested here, shortly before
         // the engine binds it.
         drop(bind("listen", listen)?);
-        let oidc = self.folder.oidc()?;
+        let oidc = self.folder.oidc(&self.settings.api)?;
         let mut config = self.config()?;
         config.clock_offset = clock_offset;
         let path = self.folder.restored_snapshot();
@@ -421,7 +412,7 @@ impl Opened {
             return Err(match restored {
                 Some(_) => Refusal::Snapshot {
                     path: path.display().to_string(),
-                    error: "its state does not match its block".into(),
+                    error: phrase!("its state does not match its block", "其状态与区块不符"),
                 },
                 None => match self.folder.check_disk() {
                     Err(refusal) => refusal,
@@ -453,7 +444,6 @@ impl Opened {
             Config::new(self.genesis.clone(), key, self.folder.data(), settings.listen);
         config.addresses = self.addresses()?;
         config.followers = self.followers()?;
-        config.any_source_address = settings.any_source_address;
         config.threads = settings.resources.threads.size();
         config.page_cache = settings.resources.page_cache_mib.size() << 20;
         config.pacing = OwnPacing {
@@ -521,7 +511,7 @@ impl Opened {
 pub(crate) fn open_snapshot(path: &Path, genesis: &Genesis) -> Result<Snapshot, Refusal> {
     let fault = |error: &dyn std::fmt::Display| Refusal::Snapshot {
         path: path.display().to_string(),
-        error: error.to_string(),
+        error: Message::verbatim(error),
     };
     let genesis = Rules::new(genesis.clone()).chain_genesis().map_err(|error| fault(&error))?;
     Snapshot::open(path, &genesis).map_err(|error| fault(&error))

@@ -2,6 +2,7 @@
 
 use std::{io, path::Path};
 
+use medveil_errors::phrase;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{Refusal, files::replace};
@@ -19,7 +20,7 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path, known: u64) -> Result<Optio
         read => read.map_err(|error| Refusal::file(path, error))?,
     };
     // The parser's message could quote the content.
-    let damaged = |_| Refusal::file(path, "damaged file");
+    let damaged = |_| Refusal::file(path, phrase!("damaged file", "文件已损坏"));
     let Versioned { format: found, content } = serde_json::from_slice(&bytes).map_err(damaged)?;
     if found > known {
         return Err(Refusal::NewerData { path: path.display().to_string(), found, known });

@@ -7,6 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use medveil_errors::phrase;
 use medveil_ledger::{
     Genesis, OrganisationId, PublicKey, RelyingParty, Slug, Suite,
     genesis::{FirstIssuer, GenesisError, Member},
@@ -270,13 +271,12 @@ impl Members {
         let stage = Stage::new(out)?;
         let text = genesis_text(&genesis);
         write_text(&stage.path.join(Folder::GENESIS), &text)?;
-        let (names, addresses) = (self.any_source_address(), self.http_addresses());
+        let addresses = self.http_addresses();
         for (member, keys) in self.members.iter().zip(&keys) {
             keys.write(
                 member.as_ref(),
                 &Folder::new(stage.path.join(member.as_ref().organisation.as_str())),
                 &text,
-                names,
                 &addresses,
             )?;
         }
@@ -363,12 +363,6 @@ impl Members {
         };
         let members = self.members.iter().map(|member| member.as_ref());
         members.filter_map(|member| Some((member.organisation, address(member)?))).collect()
-    }
-
-    /// Whether any address is a host name, since the source address of its connections is unknown.
-    fn any_source_address(&self) -> bool {
-        let addresses = self.members.iter().filter_map(|member| member.as_ref().address.as_ref());
-        addresses.into_iter().any(|address| address.to_string().parse::<SocketAddr>().is_err())
     }
 
     fn entries(&self, keys: &[Keys]) -> Vec<Member> {
@@ -488,7 +482,6 @@ impl Keys {
         member: &Entry,
         folder: &Folder,
         genesis: &str,
-        any_source_address: bool,
         members: &BTreeMap<OrganisationId, Address>,
     ) -> Result<(), Refusal> {
         create_private(&folder.root().join("keys"))?;
@@ -499,7 +492,6 @@ impl Keys {
             custodian: Self::public(&self.custodian),
             listen: listen(member.address.as_ref()),
             http: member.http,
-            any_source_address,
             members,
         };
         write_text(&folder.settings_file(), &first.to_toml())?;
@@ -560,8 +552,9 @@ struct Stage {
 
 impl Stage {
     fn new(out: &Path) -> Result<Self, Refusal> {
-        let name =
-            out.file_name().ok_or_else(|| Refusal::file(out, "is not a valid folder name"))?;
+        let name = out.file_name().ok_or_else(|| {
+            Refusal::file(out, phrase!("is not a valid folder name", "不是有效的文件夹名称"))
+        })?;
         let mut hidden = std::ffi::OsString::from(".");
         hidden.push(name);
         hidden.push(format!(".{}.partial", std::process::id()));
@@ -702,9 +695,6 @@ min-validators = 3
                 Suite::Ed25519
             };
             assert_eq!(key.public().suite(), suite);
-            // One address is a host name, so the source address of that member's connections is
-            // unknown.
-            assert!(opened.settings.any_source_address);
         }
         let names: Vec<_> = std::fs::read_dir(parent.path())
             .unwrap()

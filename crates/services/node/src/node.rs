@@ -46,8 +46,6 @@ pub struct Config {
     pub data: PathBuf,
     /// The address on which it listens for peers.
     pub listen: SocketAddr,
-    /// Whether peers may connect from addresses other than those on which they listen.
-    pub any_source_address: bool,
     /// The number of threads that run consensus.
     pub threads: usize,
     /// The pace of this member's blocks, if it differs from the ledger's parameters.
@@ -82,7 +80,6 @@ impl Config {
             followers: Vec::new(),
             data,
             listen,
-            any_source_address: false,
             threads: 2,
             limits: BlockLimits::default(),
             mempool: MempoolLimits::default(),
@@ -160,7 +157,6 @@ impl Node {
             chain,
             directory: config.data.join("engine"),
             listen: config.listen,
-            any_source_address: config.any_source_address,
             threads: config.threads,
         };
         // The index is opened first, so that one of another chain is noticed before anything

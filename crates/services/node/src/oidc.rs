@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 use crate::{Refusal, keys::read_text};
 
 /// The organisation's identity provider.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct OidcSettings {
     /// The provider's issuer identifier.

@@ -18,7 +18,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use medveil_errors::term;
+use medveil_errors::phrase;
 use walkdir::WalkDir;
 
 use crate::{
@@ -117,7 +117,7 @@ impl Record {
         if self.apart.exists() {
             return Ok(());
         }
-        let problem = term(
+        let problem = phrase!(
             "this link's target in `node-records` is missing: put it back, or restore a backup",
             "此链接在 `node-records` 中的目标已不存在：请将其放回，或从备份恢复",
         );
@@ -135,7 +135,7 @@ impl Record {
         if let Some(empty) = [&self.apart, &self.former].into_iter().find(is_empty) {
             return fs::remove_dir_all(empty).map_err(fault(empty));
         }
-        let problem = term(
+        let problem = phrase!(
             "`node-records` has a folder of the same name: keep the one with the current records, \
              and move the other away",
             "`node-records` 中有同名文件夹：请保留存有现行记录的一个，移走另一个",

@@ -8,6 +8,7 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
+use medveil_errors::phrase;
 use medveil_ledger::AccountId;
 use medveil_protocol::Person;
 use serde::{Deserialize, Serialize};
@@ -51,8 +52,9 @@ impl Directory {
             read => read.map_err(|error| Refusal::file(&self.path, error))?,
         };
         // The parser's message could quote a name.
-        let Content { format, people } = serde_json::from_slice(&bytes)
-            .map_err(|_| Refusal::file(&self.path, "damaged staff directory"))?;
+        let Content { format, people } = serde_json::from_slice(&bytes).map_err(|_| {
+            Refusal::file(&self.path, phrase!("damaged staff directory", "人员名录已损坏"))
+        })?;
         if format > FORMAT {
             let path = self.path.display().to_string();
             return Err(Refusal::NewerData { path, found: format, known: FORMAT });

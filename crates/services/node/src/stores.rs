@@ -7,6 +7,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use medveil_custodian::Place;
+use medveil_errors::Message;
 use medveil_ledger::{ChainId, OrganisationId};
 use medveil_vault::store::{AccessKeys, Address, Buckets, Connection, MemberStore, StoreError};
 use serde::{Deserialize, Serialize};
@@ -83,7 +84,8 @@ impl Opened {
         }
         let folder = self.folder.data().join("custody");
         let shards = match &settings.custody.store {
-            None => MemberStore::folder(&folder).map_err(|error| Refusal::file(&folder, error))?,
+            None => MemberStore::folder(&folder)
+                .map_err(|error| Refusal::file(&folder, Message::verbatim(error)))?,
             Some(address) => {
                 let bucket = buckets.open(address).map_err(|error| refused(address, error))?;
                 let store = MemberStore::bucket(&bucket);

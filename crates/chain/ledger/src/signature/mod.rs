@@ -167,9 +167,6 @@ fn bounded<R: Read>(reader: &mut R, limit: usize) -> IoResult<Vec<u8>> {
     Ok(bytes)
 }
 
-// The name in version 0.1, for programs that still use it.
-pub use SignatureRefusal as SignatureFault;
-
 refusals! {
     /// The reasons why a signature does not authorise a transaction.
     pub enum SignatureRefusal in "signature" {

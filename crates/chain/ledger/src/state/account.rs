@@ -47,9 +47,6 @@ impl Record for Account {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct KeySet(BTreeMap<PublicKey, KeyUse>);
 
-// The name in version 0.1, for programs that still use it.
-pub use KeySetRefusal as KeySetFault;
-
 refusals! {
     /// The reasons why keys are not a valid set.
     pub enum KeySetRefusal in "keys" {

@@ -66,12 +66,5 @@ pub use sealed::{BadSealKey, OneTimeKeys, OneTimeSecret, SealKey, Sealed};
 pub use share::{KeyShare, ShareError};
 pub use wrap::{WrapError, WrappedKey};
 
-// The names in version 0.1, for programs written against it.
-pub use {
-    partial::PartialError as PartialFault,
-    release_list::{ReleaseList as Willingness, ReleaseListError as WillingnessError},
-    request::SealedPartialError as SealedFault,
-};
-
 #[cfg(test)]
 mod tests;

@@ -35,11 +35,11 @@ use std::{
 };
 
 use medveil_alerts::Rules;
+use medveil_errors::Message;
 use medveil_ledger::{Digest, OrganisationId, role::Role};
 use tokio::sync::watch;
 
 pub(crate) use client::WebhookClient;
-pub(crate) use settings::AlertSection;
 pub use settings::{AlertSettings, Webhook};
 pub use store::{AlertCounts, AlertFilter, AlertRow, AlertStatus, Decision, StoreError};
 
@@ -119,7 +119,8 @@ impl Alerts {
         create_private(folder)?;
         let path = folder.join("alerts.sqlite");
         let chain = node.rules().chain();
-        let store = Store::open(&path, chain).map_err(|error| Refusal::file(&path, error))?;
+        let store = Store::open(&path, chain)
+            .map_err(|error| Refusal::file(&path, Message::verbatim(error)))?;
         let (store, posts) = (Mutex::new(store), Condvar::new());
         let shared = Arc::new(Shared { organisation, rules, store, posts });
         let (stop, stopped) = watch::channel(false);

@@ -14,7 +14,7 @@ use crate::{notifications::MailSettings, refusal::Refusal};
 /// The settings of early warning. Without the section, regulators' nodes watch with the built-in
 /// rules, and others do not watch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(from = "AlertSection")]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct AlertSettings {
     /// Whether the node watches.
     pub watch: Option<bool>,
@@ -22,22 +22,8 @@ pub struct AlertSettings {
     pub rules: Option<PathBuf>,
     /// The address to which new alerts and duties are posted.
     pub webhook: Option<Webhook>,
-}
-
-/// All of `[alerts]`. Other crates construct [`AlertSettings`], so it cannot gain fields.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct AlertSection {
-    watch: Option<bool>,
-    rules: Option<PathBuf>,
-    webhook: Option<Webhook>,
+    /// The server through which duties are mailed.
     pub(crate) mail: Option<MailSettings>,
-}
-
-impl From<AlertSection> for AlertSettings {
-    fn from(AlertSection { watch, rules, webhook, .. }: AlertSection) -> Self {
-        Self { watch, rules, webhook }
-    }
 }
 
 impl AlertSettings {

@@ -75,9 +75,6 @@ pub struct Caller {
     pub request: Digest,
 }
 
-// The name in version 0.1, for programs written against it.
-pub use AuthError as AuthFault;
-
 /// The reason why a request or an answer is not trusted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AuthError {

@@ -10,7 +10,7 @@ use medveil_ledger::state::freeze::Freeze;
 use medveil_ledger::state::job::{Job, may_receive};
 use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::request::Request;
-use medveil_ledger::{Digest, ObjectRef, OrganisationId, RequestId};
+use medveil_ledger::{Digest, ObjectRef, RequestId};
 use tokio::task::spawn_blocking;
 
 use super::{Custody, PeerError};
@@ -64,19 +64,6 @@ impl Custody {
         let path = message_file(folder, id, &job, message).ok_or(MessageError::Absent)?;
         let read = spawn_blocking(move || std::fs::read(path).ok()).await;
         read.ok().flatten().ok_or(MessageError::Absent)
-    }
-
-    /// Whether a member runs Medveil 0.2, whose jobs have another protocol. Nodes do not tell each
-    /// other their versions, but that one lacks the route for plans.
-    pub(crate) async fn runs_version_0_2(&self, member: OrganisationId) -> bool {
-        let path = format!("/internal/v1/plans/{}", Digest([0; 32]));
-        let (custody, runtime) = (self.clone(), tokio::runtime::Handle::current());
-        let asked =
-            spawn_blocking(move || custody.0.peers.ask(&runtime, member, "GET", &path, &[]));
-        matches!(
-            asked.await,
-            Ok(Err(PeerError::Refused { status: 404, what, .. })) if what.contains("no_such_path")
-        )
     }
 
     /// A message from its sender, which may be this member. It is checked against the ledger.

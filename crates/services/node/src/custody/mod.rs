@@ -116,16 +116,6 @@ pub use recipient::Download;
 pub use shards::{ShardError, Shards};
 pub use studies::StudyError;
 
-// The names in version 0.1, for programs written against it.
-pub use {
-    deposit::{Deposit as Keep, Deposited as Kept, deposit as keep},
-    local_client::LocalCustodyClient as LocalDesk,
-    medveil_protocol::custody::{
-        CustodyClient as Desk, CustodyClientError as DeskError, ShardCheck as Checked,
-    },
-    shards::{ShardError as KeepingError, Shards as Shelf},
-};
-
 use auth::{AuthError, Caller, Line, Nonces};
 use peers::Peers;
 use release_list::ReleaseListFile;

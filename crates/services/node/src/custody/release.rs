@@ -7,6 +7,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use medveil_errors::Message;
 use medveil_ledger::{
     CustodyId, Digest as LedgerDigest, ObjectKind, ObjectRef, ReleaseId,
     action::{AuditNotarise, CustodyPostPartial, DestructionAttest},
@@ -106,6 +107,7 @@ async fn carry_out(custody: &Custody, mut events: Events) -> Result<(), ReleaseS
             batch = events.next(), if working.len() < AT_ONCE => batch?,
             Some(done) = working.join_next() => {
                 // A panic in a task becomes an error here.
+                let done = done.map_err(Message::verbatim);
                 let (place, result) =
                     done.map_err(|error| Refusal::file("custody".as_ref(), error))?;
                 result?;

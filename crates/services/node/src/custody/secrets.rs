@@ -23,6 +23,7 @@ use std::{
     sync::Mutex,
 };
 
+use medveil_errors::{Message, phrase};
 use medveil_ledger::Digest as StudyId;
 use medveil_vault::{
     Digest,
@@ -105,7 +106,7 @@ impl Secrets {
         let path = self.share_file(&committee.digest());
         let Some(bytes) = read(&path, self.passphrase.as_ref())? else { return Ok(None) };
         let share = KeyShare::from_secret_bytes(&bytes, self.key.member(), committee);
-        share.map(Some).map_err(|error| Refusal::file(&path, error))
+        share.map(Some).map_err(|error| Refusal::file(&path, Message::verbatim(error)))
     }
 
     /// Stores a share. Then erases the shares of other committees, since a quorum of former shares
@@ -126,11 +127,9 @@ impl Secrets {
         }
         let path = self.folder.join(format!("seed-{number}"));
         let seed = match read(&path, self.passphrase.as_ref())? {
-            Some(seed) => Zeroizing::new(
-                seed.as_slice()
-                    .try_into()
-                    .map_err(|_| Refusal::file(&path, "is not a 32-byte seed"))?,
-            ),
+            Some(seed) => Zeroizing::new(seed.as_slice().try_into().map_err(|_| {
+                Refusal::file(&path, phrase!("is not a 32-byte seed", "不是 32 字节的种子"))
+            })?),
             None => {
                 let seed = random::<32>()?;
                 write(&path, seed.as_slice(), self.passphrase.as_ref())?;
@@ -171,12 +170,9 @@ impl Secrets {
         }
         let path = self.folder.join(format!("study-{study}-{ceremony}"));
         let secret: Seed = match read(&path, self.passphrase.as_ref())? {
-            Some(bytes) => Zeroizing::new(
-                bytes
-                    .as_slice()
-                    .try_into()
-                    .map_err(|_| Refusal::file(&path, "is not a 32-byte secret"))?,
-            ),
+            Some(bytes) => Zeroizing::new(bytes.as_slice().try_into().map_err(|_| {
+                Refusal::file(&path, phrase!("is not a 32-byte secret", "不是 32 字节的秘密值"))
+            })?),
             None if make => {
                 let secret = random::<32>()?;
                 write(&path, secret.as_slice(), self.passphrase.as_ref())?;
@@ -271,13 +267,13 @@ fn read(path: &Path, known: Option<&Passphrase>) -> Result<Option<Zeroizing<Vec<
         Err(SecretFileError::Passphrase { error, .. }) => {
             Err(Refusal::KeyPassphrase { path: name(), error: error.to_string() })
         }
-        Err(error) => Err(Refusal::file(path, error)),
+        Err(error) => Err(Refusal::file(path, Message::verbatim(error))),
     }
 }
 
 /// Writes a new secret, which is on disk when this returns.
 fn write(path: &Path, secret: &[u8], passphrase: Option<&Passphrase>) -> Result<(), Refusal> {
-    let fail = |error: &dyn fmt::Display| Refusal::file(path, error);
+    let fail = |error: &dyn fmt::Display| Refusal::file(path, Message::verbatim(error));
     let written = match passphrase {
         None => write_secret(path, secret),
         Some(passphrase) => {
@@ -320,7 +316,9 @@ fn lock_all(folder: &Path, passphrase: &Passphrase) -> Result<(), Refusal> {
 }
 
 fn key_of(path: &Path, seed: &[u8]) -> Result<MemberKey, Refusal> {
-    let seed = seed.try_into().map_err(|_| Refusal::file(path, "is not a 32-byte key"))?;
+    let seed = seed
+        .try_into()
+        .map_err(|_| Refusal::file(path, phrase!("is not a 32-byte key", "不是 32 字节的密钥")))?;
     Ok(MemberKey::from_seed(seed))
 }
 

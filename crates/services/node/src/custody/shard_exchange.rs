@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, ops::Range, sync::Arc};
 
 use bytes::Bytes;
+use medveil_errors::Message;
 use medveil_ledger::{OrganisationId, Slug};
 use medveil_vault::{Digest, envelope::Subject, manifest::Manifest, shards::SourceError};
 
@@ -190,5 +191,7 @@ pub(super) async fn blocking<T: Send + 'static>(
     run: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, ShardError> {
     let done = tokio::task::spawn_blocking(run).await;
-    done.map_err(|error| ShardError::System(Refusal::file("custody".as_ref(), error)))
+    done.map_err(|error| {
+        ShardError::System(Refusal::file("custody".as_ref(), Message::verbatim(error)))
+    })
 }

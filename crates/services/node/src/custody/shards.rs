@@ -199,11 +199,6 @@ impl Custody {
         Shards(self)
     }
 
-    /// The name of [`Custody::shards`] in version 0.1, for programs written against it.
-    pub fn shelf(&self) -> Shards<'_> {
-        self.shards()
-    }
-
     /// The ledger's facts about a version.
     pub(super) async fn ledger_facts(&self, subject: &Subject) -> Result<LedgerFacts, ReadError> {
         let (node, object) = (self.agent().node(), object(subject));

@@ -97,6 +97,10 @@ impl Channel for Mail {
     }
 }
 
+fn unusable(path: &Path, error: impl std::error::Error) -> Refusal {
+    Refusal::file(path, medveil_errors::Message::verbatim(error))
+}
+
 fn tls_config(settings: &MailSettings, folder: &Path) -> Result<ClientConfig, Refusal> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
@@ -104,13 +108,13 @@ fn tls_config(settings: &MailSettings, folder: &Path) -> Result<ClientConfig, Re
         let path = folder.join(file);
         let text = config::read_text(&path)?;
         for root in CertificateDer::pem_slice_iter(text.as_bytes()) {
-            let root = root.map_err(|error| Refusal::file(&path, error))?;
-            roots.add(root).map_err(|error| Refusal::file(&path, error))?;
+            let root = root.map_err(|error| unusable(&path, error))?;
+            roots.add(root).map_err(|error| unusable(&path, error))?;
         }
     }
     let builder = ClientConfig::builder_with_provider(Arc::new(default_provider()))
         .with_safe_default_protocol_versions()
-        .map_err(|error| Refusal::file(&folder.join(Settings::FILE), error))?;
+        .map_err(|error| unusable(&folder.join(Settings::FILE), error))?;
     Ok(builder.with_root_certificates(roots).with_no_client_auth())
 }
 

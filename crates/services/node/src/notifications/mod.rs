@@ -37,9 +37,7 @@ use medveil_ledger::{
 use medveil_words::Words;
 use tokio::task::{JoinHandle, spawn_blocking};
 
-use crate::{
-    Custody, Node, Opened, Refusal, clock::now_ms, config::mail_section, duties::OpenDuty,
-};
+use crate::{Custody, Node, Opened, Refusal, clock::now_ms, duties::OpenDuty};
 use mail::Mail;
 use outbox::{Addressed, Notification, Outbox};
 pub(crate) use settings::MailSettings;
@@ -102,7 +100,7 @@ impl Channels {
     pub(crate) fn open(opened: &Opened, node: &Node) -> Result<Self, Refusal> {
         let (own, folder) = (opened.settings.organisation, &opened.folder);
         let mut channels: Vec<Arc<dyn Channel>> = Vec::new();
-        if let Some(settings) = mail_section(&folder.settings_file())? {
+        if let Some(settings) = opened.settings.alerts.mail.clone() {
             channels.push(Arc::new(Mail::new(settings, folder.root(), own)?));
         }
         if let Some(webhook) = opened.settings.alerts.webhook.clone() {

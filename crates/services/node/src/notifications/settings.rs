@@ -9,7 +9,7 @@ use serde::Deserialize;
 use crate::oidc::SecureUrl;
 
 /// The member's mail server. Relative paths start at the member's folder.
-#[derive(Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct MailSettings {
     pub(super) server: Host,
@@ -29,7 +29,7 @@ pub(crate) struct MailSettings {
 }
 
 /// How TLS begins. There is no mode without it.
-#[derive(Clone, Copy, Default, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum TlsMode {
     #[default]
@@ -37,7 +37,7 @@ pub(super) enum TlsMode {
     Implicit,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(super) struct Login {
     pub(super) user: String,
@@ -46,12 +46,12 @@ pub(super) struct Login {
 }
 
 /// A host name or an IP address.
-#[derive(Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct Host(pub(super) String);
 
 /// An address, with or without a name.
-#[derive(Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct MailAddress(pub(super) Mailbox);
 

@@ -213,7 +213,6 @@ impl Cluster {
             chain,
             directory: self.folder(index),
             listen: format!("127.0.0.1:{}", self.ports[index]).parse().unwrap(),
-            any_source_address: false,
             threads: 2,
         }
     }
