@@ -46,7 +46,7 @@ impl Addition {
                     "`set` 要求 `match.dicom` 指定序列之外的标准文本属性，\
                      且不能是 UID、字符集或去标识化记录"
                 );
-                return Err(ParameterError(text.into()));
+                return Err(ParameterError(text));
             }
         };
         let vr = representation(tag);
@@ -73,7 +73,7 @@ impl Addition {
                     )
                 }),
         };
-        Ok(Addition { tag, rule, source: source.map_err(|text| ParameterError(text.into()))? })
+        Ok(Addition { tag, rule, source: source.map_err(ParameterError)? })
     }
 }
 

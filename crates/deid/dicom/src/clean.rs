@@ -48,7 +48,6 @@ pub struct Executor {
     /// The maximum number of bytes that a compressed data set, or compressed pixels, may have.
     pub(crate) limit: usize,
     kept: KeptIdentifiers,
-    withholds_documents: bool,
     /// The number of objects with a PDF or another document that the plan does not keep.
     lost_documents: AtomicU64,
     pub(crate) pixel_counts: Mutex<PixelCounts>,
@@ -134,9 +133,6 @@ impl Executor {
     pub fn new(plan: &Plan, study: &Study, limit: usize) -> Result<Executor, PlanFault> {
         Ok(Executor {
             kept: KeptIdentifiers::default(),
-            withholds_documents: medveil_deid_core::rules::Rules::of_plan(plan)
-                .records
-                .judges_content,
             lost_documents: AtomicU64::new(0),
             pixel_counts: Mutex::default(),
             rules: Rules::new(plan, study, false)?,
@@ -157,7 +153,7 @@ impl Executor {
         self.kept.names()
     }
 
-    /// The number of encapsulated documents that were withheld or emptied since the last call.
+    /// The number of encapsulated documents that were withheld since the last call.
     pub fn take_lost_documents(&self) -> u64 {
         self.lost_documents.swap(0, Ordering::Relaxed)
     }
@@ -269,10 +265,8 @@ impl Executor {
         if set.element(ENCAPSULATED_DOCUMENT).is_some() && !self.rules.keeps(ENCAPSULATED_DOCUMENT)
         {
             self.lost_documents.fetch_add(1, Ordering::Relaxed);
-            if self.withholds_documents {
-                scratch.tally.dropped += 1;
-                return Ok(Outcome::Dropped);
-            }
+            scratch.tally.dropped += 1;
+            return Ok(Outcome::Dropped);
         }
         if let Some(reason) = self.rules.claims.no_faces.then(|| faces::judge(&set)).flatten() {
             scratch.tally.withheld += 1;
@@ -362,7 +356,7 @@ impl Executor {
             }
         }
         if let Some(sink) = &self.sink {
-            sink(&flat::rows(&set, keys, &out.bytes, &facts, self.rules.converts_ages));
+            sink(&flat::rows(&set, keys, &out.bytes, &facts));
         }
         self.kept.observe(&set, &out.bytes, frame.encoding);
         let person = Person {

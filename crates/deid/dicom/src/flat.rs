@@ -20,17 +20,15 @@ pub(crate) fn rows(
     keys: [&str; 2],
     out: &[u8],
     facts: &[(Tag, Fact, String)],
-    converts_ages: bool,
 ) -> Rows {
     let written: Vec<_> = patient_attributes(out, set.encoding).collect();
     let cell = |tag: Tag| {
         let released = written.iter().find(|(own, _)| *own == tag).map(|(_, value)| *value);
-        [set.value(tag), released]
-            .map(|value| text(set, tag, value, converts_ages).unwrap_or_default())
+        [set.value(tag), released].map(|value| text(set, tag, value).unwrap_or_default())
     };
     let fact = |tag: Tag| {
         let released = facts.iter().find(|(own, ..)| *own == tag).map(|(.., text)| text.clone());
-        [text(set, tag, set.value(tag), converts_ages), released].map(Option::unwrap_or_default)
+        [text(set, tag, set.value(tag)), released].map(Option::unwrap_or_default)
     };
     let (mut rows, [_, pseudonym], none) =
         (Rows::default(), cell(PATIENT_ID), <[String; 2]>::default);
@@ -56,11 +54,11 @@ pub(crate) fn study_date(facts: &[(Tag, Fact, String)]) -> String {
 
 /// The values of [`recoded_attributes`](crate::recoded_attributes).
 pub(crate) fn attributes(set: &DataSet<'_>) -> Vec<String> {
-    ATTRIBUTES.map(|(.., tag)| text(set, tag, set.value(tag), false).unwrap_or_default()).into()
+    ATTRIBUTES.map(|(.., tag)| text(set, tag, set.value(tag)).unwrap_or_default()).into()
 }
 
 /// A value as a table would have it.
-fn text(set: &DataSet<'_>, tag: Tag, value: Option<&[u8]>, converts_ages: bool) -> Option<String> {
+fn text(set: &DataSet<'_>, tag: Tag, value: Option<&[u8]>) -> Option<String> {
     let text = set.letters.read(value?)?;
-    Some(spell(representation(tag), text.trim_matches([' ', '\0']), converts_ages)?.into_owned())
+    Some(spell(representation(tag), text.trim_matches([' ', '\0']))?.into_owned())
 }

@@ -1,6 +1,6 @@
 //! De-identification of DICOM images.
 //!
-//! **Internal:** users reach it through `medveil-clinical`.
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
 //! A data set is read in place. The [`profile`] of the standard gives the meaning and the treatment
 //! of each attribute, and the rules of the plan override it. The data set is copied with the new

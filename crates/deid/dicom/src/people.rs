@@ -36,7 +36,6 @@ pub fn spec() -> Spec {
         // The same patient may have several images.
         whose: Whose::Given("PatientID"),
         is_release: false,
-        known: None,
         max_classes: MAX_CLASSES,
         utility_stride: 1,
     }

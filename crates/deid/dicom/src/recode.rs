@@ -41,10 +41,7 @@ pub(crate) fn patient(
     let written: Vec<_> = patient_attributes(&out.bytes, set.encoding).collect();
     let read = |tag: Tag| {
         let text = set.letters.read(written.iter().find(|(found, _)| *found == tag)?.1)?;
-        Some(
-            spell(representation(tag), text.trim_matches([' ', '\0']), dated.is_some())?
-                .into_owned(),
-        )
+        Some(spell(representation(tag), text.trim_matches([' ', '\0']))?.into_owned())
     };
     let labels = ATTRIBUTES.map(|(.., tag)| read(tag).unwrap_or_default());
     let (cleaned, mut labelled) = (labels.clone(), Vec::new());

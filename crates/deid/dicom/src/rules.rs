@@ -108,8 +108,6 @@ struct Placed {
 pub(crate) struct Rules {
     /// Whether the run's local recoding follows.
     pub is_recoded: bool,
-    /// Whether `036M` is 3 years. Earlier rules read 0.
-    pub converts_ages: bool,
     attributes: HashMap<Tag, Placed>,
     /// The treatment of attributes that are not in the profile, by value representation.
     others: [(VR, Decision); 4],
@@ -127,8 +125,6 @@ pub(crate) struct Rules {
     pub inspector: Inspector,
     /// Whether the numbers in reports are kept, even if other answers are not.
     pub keeps_numbers: bool,
-    /// Whether descriptions are read with text model 1.
-    pub first_text_model: bool,
     /// The attributes that rules add, sorted by tag.
     pub additions: Vec<Addition>,
 }
@@ -254,12 +250,8 @@ impl<'a> Builder<'a> {
             || self.places.contains(&Some(Place::All));
         Ok(Rules {
             is_recoded: self.is_recoded,
-            converts_ages: medveil_deid_core::rules::Rules::of_plan(self.plan).keeps_values_true,
             additions: self.additions(&all)?,
             keeps_numbers: self.keeps_numbers(&all),
-            first_text_model: medveil_deid_core::rules::Rules::of_plan(self.plan)
-                .records
-                .uses_first_text_model,
             attributes: all,
             others,
             rest,
@@ -334,10 +326,7 @@ impl<'a> Builder<'a> {
             if vr == VR::TM && shifts && known.is_some_and(|known| !known.options.contains('m')) {
                 decision.fate = Fate::Remove;
             }
-            if shifts
-                && tag.is_some_and(dates::is_shared)
-                && medveil_deid_core::rules::Rules::of_plan(self.plan).keeps_values_true
-            {
+            if shifts && tag.is_some_and(dates::is_shared) {
                 decision.fate = Fate::Remove;
             }
             if shifts && tag.is_some_and(dates::is_public) {
@@ -562,7 +551,7 @@ impl<'a> Builder<'a> {
             by_value: transform.reads() == Reads::Value,
             transform,
             shifts: change == Change::Shifted || action.replaced_by_calendar().is_some(),
-            cleans_text: action.text_model().is_some(),
+            cleans_text: action.is_heuristic(),
             is_token: change.is_token(),
             cost: match Loss::of_parameters(&action.parameters()) {
                 // A loss that does not fit into the integers is more than any budget grants.

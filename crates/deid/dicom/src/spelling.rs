@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use dicom_core::VR;
 
 /// The value in the format of the actions; `None` if no action can read it.
-pub(crate) fn spell(vr: VR, text: &str, converts_ages: bool) -> Option<Cow<'_, str>> {
+pub(crate) fn spell(vr: VR, text: &str) -> Option<Cow<'_, str>> {
     match vr {
         // Ages become completed years.
         VR::AS => {
@@ -13,7 +13,6 @@ pub(crate) fn spell(vr: VR, text: &str, converts_ages: bool) -> Option<Cow<'_, s
             let number: u16 = number.parse().ok()?;
             let years = match unit {
                 "Y" => number,
-                _ if !converts_ages => 0,
                 "M" => number / 12,
                 "W" => number * 7 / 365,
                 "D" => number / 365,
@@ -105,11 +104,11 @@ mod tests {
 
     #[test]
     fn values_are_read_and_written_as_dicom_spells_them() {
-        assert_eq!(spell(VR::AS, "045Y", true).as_deref(), Some("45"));
-        assert_eq!(spell(VR::AS, "006M", true).as_deref(), Some("0"));
-        assert_eq!(spell(VR::AS, "036M", true).as_deref(), Some("3"));
-        assert_eq!(spell(VR::AS, "?", true).as_deref(), None);
-        assert_eq!(spell(VR::PN, "Wang^XiaoDong=王^小东", true).as_deref(), Some("Wang XiaoDong"));
+        assert_eq!(spell(VR::AS, "045Y").as_deref(), Some("45"));
+        assert_eq!(spell(VR::AS, "006M").as_deref(), Some("0"));
+        assert_eq!(spell(VR::AS, "036M").as_deref(), Some("3"));
+        assert_eq!(spell(VR::AS, "?").as_deref(), None);
+        assert_eq!(spell(VR::PN, "Wang^XiaoDong=王^小东").as_deref(), Some("Wang XiaoDong"));
         let fits = |vr, value: &str, token| {
             let mut value = value.to_owned();
             fit(vr, &mut value, token).then_some(value)

@@ -10,7 +10,7 @@ use dicom_core::{Tag, VR};
 use dicom_dictionary_std::{StandardDataDictionary, tags};
 use medveil_deid_core::detect::{Strength, detect_value, find_spans, hidden_identifier};
 use medveil_deid_core::kind::Kind;
-use medveil_notes::{Cleaner, Finding, Known, Layer, Model};
+use medveil_notes::{Cleaner, Finding, Known, Layer, Scope};
 
 use crate::element::representation;
 use crate::facts::DataSet;
@@ -29,7 +29,6 @@ pub(crate) struct Identifiers<'a> {
     serial: Option<String>,
     hides_uids: bool,
     hides_dates: bool,
-    first_model: bool,
     /// The dates that the plan does not keep.
     dates: Vec<String>,
     /// Their spellings. Most images have no description that needs them.
@@ -85,7 +84,6 @@ impl<'a> Identifiers<'a> {
             list,
             hides_uids: !rules.keeps(tags::STUDY_INSTANCE_UID),
             hides_dates: !rules.keeps(tags::STUDY_DATE),
-            first_model: rules.first_text_model,
             known: OnceCell::new(),
         }
     }
@@ -98,7 +96,7 @@ impl<'a> Identifiers<'a> {
         if is_description(tag, vr) {
             return self.remain_in(text)
                 || hidden_identifier(text).is_some()
-                || !self.first_model && self.hides_dates && dates::has_day(text)
+                || self.hides_dates && dates::has_day(text)
                 || self.finds(&text.replace('^', " "), None);
         }
         // A code may equal a date or a serial number by chance: 121013.
@@ -131,7 +129,7 @@ impl<'a> Identifiers<'a> {
     /// Whether a text still has an identifier that a reader of sentences overlooks, because no
     /// spaces set it apart.
     pub fn remain_in(&self, text: &str) -> bool {
-        self.has_own(text) || !self.first_model && self.has_joined(text)
+        self.has_own(text) || self.has_joined(text)
     }
 
     fn has_joined(&self, text: &str) -> bool {
@@ -158,19 +156,14 @@ impl<'a> Identifiers<'a> {
     /// Whether the cleaner of notes is sure of an identifier, of one kind or of any.
     fn finds(&self, text: &str, kind: Option<Kind>) -> bool {
         let known: Vec<&Known> = [self.known()].into_iter().chain(self.list).collect();
-        let (model, text) = if self.first_model {
-            (Model::first(), text.to_owned())
-        } else {
-            (Model::built_in(), terms::without_abbreviations(text))
-        };
+        let text = terms::without_abbreviations(text);
         let is_term = |found: &Finding| {
             let piece = &text[found.start..found.end];
-            !self.first_model
-                && found.layer() != Layer::Record
+            found.layer() != Layer::Record
                 && (terms::explain(&text, piece)
                     || found.kind == Kind::UniqueId && terms::are_settings(piece))
         };
-        Cleaner::new(model, Cleaner::CAUTION).find(&text, &known).iter().any(|found| {
+        Cleaner::of(Scope::Value).find(&text, &known).iter().any(|found| {
             kind.is_none_or(|kind| kind == found.kind) && is_sure(&text, found) && !is_term(found)
         })
     }

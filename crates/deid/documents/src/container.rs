@@ -2,9 +2,7 @@
 
 use memchr::memmem;
 
-use crate::{
-    DocumentError, Fallback, MAX_SIZE, Reading, decode_markup, docx, html, json_lines, pdf, rtf,
-};
+use crate::{DocumentError, Fallback, MAX_SIZE, decode_markup, docx, html, json_lines, pdf, rtf};
 
 /// A format that holds one note.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,24 +61,14 @@ impl Container {
     /// # Errors
     /// The document cannot be read completely, or is CDA.
     pub fn extract(self, bytes: &[u8], fallback: Fallback<'_>) -> Result<Extracted, DocumentError> {
-        self.read(bytes, fallback, Reading::Current)
-    }
-
-    /// As [`extract`](Self::extract), by one version of the readers.
-    pub fn read(
-        self,
-        bytes: &[u8],
-        fallback: Fallback<'_>,
-        reading: Reading,
-    ) -> Result<Extracted, DocumentError> {
         if bytes.len() > MAX_SIZE {
             return Err(DocumentError::TooLarge);
         }
         let draft = match self {
-            Container::Docx => docx::extract(bytes, reading)?,
-            Container::Rtf => rtf::extract(bytes, reading)?,
-            Container::Html => html::extract(&decode_markup(bytes, fallback)?, reading),
-            Container::Pdf => pdf::extract(bytes, reading)?,
+            Container::Docx => docx::extract(bytes)?,
+            Container::Rtf => rtf::extract(bytes)?,
+            Container::Html => html::extract(&decode_markup(bytes, fallback)?),
+            Container::Pdf => pdf::extract(bytes)?,
             Container::Cda => return Err(DocumentError::Unsupported("CDA as plain text")),
         };
         Ok(draft.finish())
@@ -90,16 +78,11 @@ impl Container {
 /// The text of a value whose markup would hide names: RTF, or HTML or JSON with escaped letters.
 /// `None` for any other value, including the XHTML of FHIR, which must stay XHTML.
 pub fn embedded_text(value: &str) -> Option<Result<String, DocumentError>> {
-    read_embedded(value, Reading::Current)
-}
-
-/// As [`embedded_text`], by one version of the readers.
-pub fn read_embedded(value: &str, reading: Reading) -> Option<Result<String, DocumentError>> {
     memchr::memchr2(b'\\', b'&', value.as_bytes())?;
     let draft = if value.contains(rtf::MARK) {
-        rtf::extract(value.as_bytes(), reading)
+        rtf::extract(value.as_bytes())
     } else if html::hides_letters(value) {
-        Ok(html::extract(value, reading))
+        Ok(html::extract(value))
     } else {
         return json_lines::unescape(value).map(Ok);
     };

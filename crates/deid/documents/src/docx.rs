@@ -7,13 +7,13 @@ use roxmltree::Node;
 use zip::ZipArchive;
 use zip::result::ZipError;
 
+use crate::decode_markup;
 use crate::draft::{Draft, Style};
 use crate::error::{Budget, DocumentError};
 use crate::symbols::{SymbolFont, field_symbol};
 use crate::xml::{self, child};
-use crate::{Reading, decode_markup};
 
-pub(crate) fn extract(bytes: &[u8], reading: Reading) -> Result<Draft, DocumentError> {
+pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
     if bytes.starts_with(b"\xd0\xcf\x11\xe0") {
         let is_encrypted = memchr::memmem::find(bytes, b"E\0n\0c\0r\0y\0p\0t\0e\0d\0P").is_some();
         let legacy = DocumentError::Unsupported("Word 97-2003 (save it as DOCX)");
@@ -32,9 +32,8 @@ pub(crate) fn extract(bytes: &[u8], reading: Reading) -> Result<Draft, DocumentE
         return Err(DAMAGED);
     }
     parts.sort_unstable();
-    parts.retain(|(rank, _)| reading == Reading::Current || PARTS[*rank] != "styles");
     let mut budget = Budget::new("DOCX");
-    let mut reader = Reader { styles: BTreeMap::new(), out: Draft::new(reading) };
+    let mut reader = Reader { styles: BTreeMap::new(), out: Draft::default() };
     for (rank, index) in parts {
         let part = archive.by_index(index).map_err(|error| match error {
             ZipError::UnsupportedArchive(ZipError::PASSWORD_REQUIRED) => DocumentError::Encrypted,
@@ -98,7 +97,7 @@ impl Reader {
             _ => outer,
         };
         let (out, text) = (&mut self.out, node.text().unwrap_or_default());
-        let (style, is_current) = (format.style(), out.is_current());
+        let style = format.style();
         let decoded = Style { font: None, ..style };
         match name {
             "del" | "moveFrom" | "pPr" | "rPr" | "rt" | "Fallback" => return,
@@ -108,13 +107,11 @@ impl Reader {
             "br" | "cr" | "txbxContent" => out.text.push('\n'),
             "noBreakHyphen" => out.write("-", decoded),
             "sym" => {
-                let symbol = symbol(node, is_current).unwrap_or(char::REPLACEMENT_CHARACTER);
+                let symbol = symbol(node).unwrap_or(char::REPLACEMENT_CHARACTER);
                 out.write(&symbol.to_string(), decoded);
             }
             "instrText" | "fldSimple"
-                if is_current
-                    && let Some(symbol) =
-                        field_symbol(attribute(node, "instr").unwrap_or(text)) =>
+                if let Some(symbol) = field_symbol(attribute(node, "instr").unwrap_or(text)) =>
             {
                 return out.write(&symbol.to_string(), decoded);
             }
@@ -125,9 +122,6 @@ impl Reader {
             "pic" | "imagedata" | "chart" | "altChunk" | "ddList" => out.omitted += 1,
             "tc" => out.start_cell(),
             _ => {}
-        }
-        if !is_current && Format::read(node).is_raised == Some(true) {
-            out.power_of_ten(child(node, "t").and_then(|text| text.text()).unwrap_or_default());
         }
         node.children().filter(Node::is_element).for_each(|child| self.walk(child, format));
         match name {
@@ -173,12 +167,11 @@ impl Format {
     }
 }
 
-/// The first reading knows only the font Symbol.
-fn symbol(node: Node<'_, '_>, is_current: bool) -> Option<char> {
+/// The character of a `sym` element.
+fn symbol(node: Node<'_, '_>) -> Option<char> {
     let stored = u16::from_str_radix(attribute(node, "char")?, 16).ok()?;
     let ([page, code], font) = (stored.to_be_bytes(), attribute(node, "font")?);
     match SymbolFont::named(font) {
-        _ if !is_current => pdf_encoding::SYMBOL.get(code).filter(|_| font == "Symbol"),
         Some(font) => Some(font.character(code)),
         None => char::from_u32(stored.into()).filter(|_| page != 0xf0),
     }

@@ -9,23 +9,6 @@ use medveil_notes::heading_kind;
 use crate::Extracted;
 use crate::symbols::SymbolFont;
 
-/// The version of the readers. A released plan must give the same text for ever.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Reading {
-    /// Characters as they are stored, and the lines of a page as they follow each other.
-    First,
-    /// What a person sees: symbol fonts, struck-out text, raised digits and whole cells.
-    #[default]
-    Current,
-}
-
-impl Reading {
-    /// The current version if the rules of a run have its corrections.
-    pub fn new(is_corrected: bool) -> Reading {
-        if is_corrected { Reading::Current } else { Reading::First }
-    }
-}
-
 /// The formatting that changes what a text means.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Style {
@@ -39,25 +22,16 @@ pub(crate) struct Style {
 pub(crate) struct Draft {
     pub(crate) text: String,
     pub(crate) omitted: usize,
-    reading: Reading,
     /// The end of the last raised text.
     raised_until: Option<usize>,
     cell_start: usize,
 }
 
 impl Draft {
-    pub(crate) fn new(reading: Reading) -> Draft {
-        Draft { reading, ..Draft::default() }
-    }
-
-    pub(crate) fn is_current(&self) -> bool {
-        self.reading == Reading::Current
-    }
-
     /// Appends text as it is meant. Struck-out words are left out, like deleted ones.
     pub(crate) fn write(&mut self, text: &str, style: Style) {
-        if !self.is_current() || text.is_empty() {
-            return self.text.push_str(text);
+        if text.is_empty() {
+            return;
         }
         if style.is_struck {
             self.omitted += usize::from(!text.trim().is_empty());
@@ -77,14 +51,6 @@ impl Draft {
         self.raised_until = style.is_raised.then_some(self.text.len());
     }
 
-    /// Marks the start of a raised number in the first reading, which knows only powers of ten.
-    pub(crate) fn power_of_ten(&mut self, raised: &str) {
-        let is_number = raised.starts_with(|c: char| c.is_numeric() || c == '-');
-        if !self.is_current() && is_number && self.text.ends_with("10") {
-            self.text.push('^');
-        }
-    }
-
     pub(crate) fn start_cell(&mut self) {
         self.cell_start = self.text.len();
     }
@@ -92,7 +58,7 @@ impl Draft {
     /// Ends a cell, so that a label stays beside its value. A short cell becomes one line; prose
     /// and inner tables keep theirs.
     pub(crate) fn end_cell(&mut self) {
-        let cell = self.text.get(self.cell_start..).filter(|_| self.is_current());
+        let cell = self.text.get(self.cell_start..);
         if let Some(cell) = cell.filter(|cell| cell.len() <= MAX_FIELD && !cell.contains('\t')) {
             let line = cell.lines().fold(String::new(), join_lines);
             self.text.replace_range(self.cell_start.., &line);
@@ -109,7 +75,7 @@ impl Draft {
 
     /// Ends the reach of a table's headings.
     pub(crate) fn end_table(&mut self) {
-        self.text.extend(self.is_current().then_some('\n'));
+        self.text.push('\n');
     }
 
     /// Removes control characters, soft hyphens, trailing spaces and repeated blank lines, and
@@ -124,7 +90,7 @@ impl Draft {
             }
         }
         let is_unknown = |c| matches!(c, '\u{f000}'..='\u{f0ff}' | char::REPLACEMENT_CHARACTER);
-        let unknown = if self.is_current() { text.matches(is_unknown).count() } else { 0 };
+        let unknown = text.matches(is_unknown).count();
         Extracted { text, omitted: self.omitted + unknown }
     }
 }

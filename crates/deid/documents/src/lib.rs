@@ -37,8 +37,7 @@ mod rtf;
 mod symbols;
 mod xml;
 
-pub use container::{Container, Extracted, embedded_text, read_embedded};
-pub use draft::Reading;
+pub use container::{Container, Extracted, embedded_text};
 pub use error::{DocumentError, MAX_SIZE};
 pub use html::html_page;
 pub use rtf::rtf_document;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, WINDOWS_1252, X_USER_DEFINED};
 
-use crate::Reading;
 use crate::draft::{Draft, Style};
 use crate::error::{DocumentError, MAX_DEPTH};
 use crate::symbols::{SymbolFont, field_symbol};
@@ -12,11 +11,11 @@ use crate::symbols::{SymbolFont, field_symbol};
 pub(crate) const MARK: &str = "{\\rtf";
 
 /// Reads every RTF document in `bytes`. Text around them stays, as systems append addenda.
-pub(crate) fn extract(bytes: &[u8], reading: Reading) -> Result<Draft, DocumentError> {
+pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
     let find = |bytes: &[u8]| memchr::memmem::find(bytes, MARK.as_bytes());
     find(bytes).ok_or(DAMAGED)?;
     let is_utf8 = std::str::from_utf8(bytes).is_ok();
-    let mut reader = Reader { rest: bytes, is_utf8, out: Draft::new(reading), ..Reader::default() };
+    let mut reader = Reader { rest: bytes, is_utf8, ..Reader::default() };
     while !reader.rest.is_empty() {
         let plain = reader.take(find(reader.rest).unwrap_or(reader.rest.len()))?;
         // After a surplus brace, the remaining escapes would pass as plain text.
@@ -92,7 +91,7 @@ struct Group {
     is_hidden: bool,
     is_deleted: bool,
     is_raised: bool,
-    /// Raised by a distance, which the first reading ignores.
+    /// Raised by a distance, and not as a superscript.
     is_moved_up: bool,
     is_struck: bool,
     setting: Option<Setting>,
@@ -171,7 +170,7 @@ impl<'a> Reader<'a> {
     }
 
     fn word(&mut self, word: &str, number: u16) {
-        if self.out.is_current() && self.formatting(word, number) {
+        if self.formatting(word, number) {
             return;
         }
         let group = &mut self.group;
@@ -214,7 +213,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The words that only the current reading knows. Returns whether that is all of their effect.
+    /// Applies the words for fonts, fields, styles and cells. Returns whether that is all of their effect.
     fn formatting(&mut self, word: &str, number: u16) -> bool {
         let group = &mut self.group;
         match word {
@@ -278,15 +277,11 @@ impl<'a> Reader<'a> {
         } else if let Some(setting) = self.group.setting {
             self.add_to_setting(setting, bytes);
         } else if !(is_skipped || is_hidden || is_deleted) {
-            if is_raised && matches!(bytes, [b'0'..=b'9' | b'-']) {
-                self.flush();
-                self.out.power_of_ten(&String::from_utf8_lossy(bytes));
-            }
             let font = self.symbol_fonts.get(&self.group.font.unwrap_or(self.default_font));
             let style = Style {
                 font: font.copied().filter(|_| encoding != UTF_8),
                 is_struck: self.group.is_struck && bytes != b"\n",
-                is_raised: self.out.is_current() && (is_raised || self.group.is_moved_up),
+                is_raised: is_raised || self.group.is_moved_up,
             };
             if self.pending_encoding != Some(encoding) || self.pending_style != style {
                 self.flush();

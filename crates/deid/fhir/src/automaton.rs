@@ -276,15 +276,10 @@ impl Automaton {
         self.key(state).form
     }
 
-    /// What the node holds. It is [`Content::Other`] unless the program judges content.
+    /// What the node holds.
     #[inline]
     pub(crate) fn content(&self, state: StateId) -> Content {
         self.key(state).content
-    }
-
-    #[inline]
-    pub(crate) fn judges_content(&self) -> bool {
-        self.program.judges_content
     }
 
     /// The node's type.
@@ -454,20 +449,17 @@ impl Automaton {
             let role = if part == Part::Value { role(model, &parent, element) } else { Role::None };
             let type_name = model.instance_name(element.ty);
             let form = form(of_name, element.name, type_name);
-            let extensions = self.program.judges_extensions;
             // A rule for a whole extension keeps it on purpose.
             let is_url =
                 (of_name, element.name) == ("Extension", "url") && reached.govern != parent.govern;
             let content = match part {
-                Part::Value if extensions && element.name == "extension" => Content::Extensions,
-                Part::Value if extensions && is_url => Content::ExtensionUrl,
-                Part::Value if self.judges_content() => {
-                    Content::new(of_name, element.name, type_name)
-                }
+                Part::Value if element.name == "extension" => Content::Extensions,
+                Part::Value if is_url => Content::ExtensionUrl,
+                Part::Value => Content::new(of_name, element.name, type_name),
                 _ => Content::Other,
             };
-            let is_masked = self.judges_content()
-                && (model.is_required(of, element) || STATUS_ELEMENTS.contains(&element.name));
+            let is_masked =
+                model.is_required(of, element) || STATUS_ELEMENTS.contains(&element.name);
             let child = self.intern(element.ty, part, role, form, content, reached);
             Edge {
                 child,
@@ -476,8 +468,8 @@ impl Automaton {
                 target,
                 required: is_masked
                     || part == Part::Value
-                        && (element.required
-                            || target == Target::Resource && of_name == "Bundle.entry"),
+                        && target == Target::Resource
+                        && of_name == "Bundle.entry",
                 inert: match element.name {
                     "id" => !is_resource || parent.part == Part::Sibling,
                     "url" => of_name == "Extension",

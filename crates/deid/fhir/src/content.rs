@@ -1,4 +1,4 @@
-//! Accounts for the medicine in a record, under rules of version 4.
+//! Accounts for the medicine in a record.
 //!
 //! The walk notes each result, concept, text and modifier. Once the rules have been applied, a
 //! resource that would say something else than its source is withheld, and all losses are counted.
@@ -193,10 +193,10 @@ impl Splicer<'_> {
     /// Withholds the resources that have lost their meaning, and counts the content. Returns
     /// `false` if the whole record is withheld.
     pub(crate) fn account(&mut self) -> bool {
-        let Some(mut review) = self.work.review.take() else { return true };
-        let withheld = self.withhold(&mut review);
-        let counts = &mut review.counts;
-        for item in &review.items {
+        let items = std::mem::take(&mut self.work.review.items);
+        let mut counts = std::mem::take(&mut self.work.review.counts);
+        let withheld = self.withhold(&items, &mut counts);
+        for item in &items {
             let is_withheld = withheld.contains(&item.resource);
             // A rule has dropped the resource on purpose.
             if !is_withheld && self.is_removed(self.tape.resources[item.resource as usize].entry) {
@@ -220,23 +220,23 @@ impl Splicer<'_> {
             };
             counts.medicine.count(kind, is_lost);
         }
+
+        let review = &mut self.work.review;
+        review.items = items;
+        review.counts = counts;
         review.is_withheld = withheld.contains(&0);
-        let is_written = !review.is_withheld;
-        self.work.review = Some(review);
-        is_written
+        !review.is_withheld
     }
 
     /// Returns the numbers of the withheld resources.
-    fn withhold(&mut self, review: &mut Review) -> BTreeSet<u32> {
+    fn withhold(&mut self, items: &[Item], counts: &mut ContentCounts) -> BTreeSet<u32> {
         let mut withheld = BTreeSet::new();
-        for item in &review.items {
+        for item in items {
             let count = match item.content {
                 Content::Modifier if self.loses_modifier(item.entry) => {
-                    &mut review.counts.modified_resources
+                    &mut counts.modified_resources
                 }
-                Content::OtherVersion if self.is_removed(item.entry) => {
-                    &mut review.counts.other_versions
-                }
+                Content::OtherVersion if self.is_removed(item.entry) => &mut counts.other_versions,
                 _ => continue,
             };
             let root = self.tape.resources[item.resource as usize].entry;

@@ -33,7 +33,6 @@ pub fn spec() -> Spec {
         // The same patient may come in several Bundles.
         whose: Whose::Given("Patient.id"),
         is_release: false,
-        known: None,
         max_classes: MAX_CLASSES,
         utility_stride: 1,
     }

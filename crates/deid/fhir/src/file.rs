@@ -1,7 +1,7 @@
 //! FHIR files: NDJSON is streamed line by line on all cores; a resource or Bundle file is one
 //! record.
 
-use std::io::{Read, Write};
+use std::io::Read;
 use std::ops::Range;
 use std::sync::Mutex;
 
@@ -130,42 +130,12 @@ impl FhirOutcome {
 }
 
 /// Applies a plan's FHIR rules to one file: NDJSON with `lines`, else one resource or Bundle. The
-/// demographics of its patients are added to `patients`, whose spec is [`demographics::spec`].
+/// demographics of its patients are added to `patients`, whose spec is [`demographics::spec`]. The
+/// records go to `outgoing`, in the given order if there is one.
 ///
 /// # Errors
 /// The first fault in source order, with its place. The output is then incomplete, and the caller
 /// must throw it away.
-#[expect(
-    clippy::too_many_arguments,
-    reason = "each is one thing that a run needs; a struct would only rename them"
-)]
-pub fn deidentify(
-    input: impl Read + Send,
-    lines: bool,
-    output: &mut dyn Write,
-    executor: &FhirExecutor,
-    suite: Suite,
-    keys: &FileKeys,
-    patients: &mut Assessor,
-    job: &Job<'_>,
-) -> Result<FhirOutcome, FhirFileError> {
-    deidentify_to(
-        Outgoing::new(output, suite),
-        None,
-        input,
-        lines,
-        executor,
-        suite,
-        keys,
-        patients,
-        job,
-    )
-}
-
-/// Like [`deidentify`], but writes through `outgoing`, and in the given order if there is one.
-///
-/// # Errors
-/// Those of [`deidentify`].
 #[expect(
     clippy::too_many_arguments,
     reason = "each is one thing that a run needs; a struct would only rename them"
@@ -312,42 +282,12 @@ impl<T> ReusedValues<T> {
     }
 }
 
-/// The Merkle root of a FHIR file over its records. `leaf_of` computes the leaf of a record.
-///
-/// [`hash_under`] is faster for leaves under a key.
-pub fn hash(
-    input: impl Read + Send,
-    lines: bool,
-    suite: Suite,
-    leaf_of: &(dyn Fn(&[u8]) -> Hash + Sync),
-    job: &Job<'_>,
-) -> Result<Side, FhirFileError> {
-    hash_blocks(
-        input,
-        lines,
-        suite,
-        |block| block.records().map(|(_, record)| leaf_of(record)).collect(),
-        job,
-    )
-}
-
 /// The Merkle root of a FHIR file over its records, with leaves under `key`.
 pub fn hash_under(
     key: &Prf,
     input: impl Read + Send,
     lines: bool,
     suite: Suite,
-    job: &Job<'_>,
-) -> Result<Side, FhirFileError> {
-    let leaves = |block: &Block| merkle::leaves(key, block.records().map(|(_, record)| record));
-    hash_blocks(input, lines, suite, leaves, job)
-}
-
-fn hash_blocks(
-    input: impl Read + Send,
-    lines: bool,
-    suite: Suite,
-    leaves_of: impl Fn(&Block) -> Vec<Hash>,
     job: &Job<'_>,
 ) -> Result<Side, FhirFileError> {
     let mut source = Lines::new(input, lines, job);
@@ -358,7 +298,7 @@ fn hash_blocks(
             return Err(FhirFileError::Interrupted);
         }
         bytes += block.bytes.len() as u64;
-        tree.extend(&leaves_of(&block));
+        tree.extend(&merkle::leaves(key, block.records().map(|(_, record)| record)));
     }
     Ok(Side::new(&tree, tree.count(), bytes))
 }
@@ -560,8 +500,7 @@ fn recode_patients(
     start: usize,
 ) {
     if let Some(recoder) = &executor.recoder
-        && let Some(recoded) =
-            recode::record(raw, &out[start..], recoder, executor.protects_answers)
+        && let Some(recoded) = recode::record(raw, &out[start..], recoder)
     {
         executor.amend(&out[start..], &recoded, scratch);
         out.splice(start.., recoded);

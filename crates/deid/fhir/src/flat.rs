@@ -155,7 +155,7 @@ fn wording(concept: Option<Node<'_>>) -> [Cow<'_, str>; 2] {
 impl<'a> Splicer<'a> {
     /// The entries of the resources whose patients wait for a later delivery.
     pub(crate) fn waiting(&mut self) -> Vec<usize> {
-        let labeller = self.work.review.as_ref().and_then(|review| review.labeller.clone());
+        let labeller = self.work.review.labeller.clone();
         let mut entries = Vec::new();
         for number in (0..self.tape.resources.len()).filter(|_| labeller.is_some()) {
             if self.find_patient_id(number as u32)
@@ -164,19 +164,16 @@ impl<'a> Splicer<'a> {
                 entries.push(self.tape.resources[number].entry as usize);
             }
         }
-        if let Some(review) = &mut self.work.review {
-            review.is_withheld |= entries.contains(&0);
-        }
+        self.work.review.is_withheld |= entries.contains(&0);
         entries
     }
 
     /// Adds the rows of a record whose entries have their fates.
     pub(crate) fn flatten(&mut self) {
-        let flat = self.work.review.as_mut().and_then(|review| review.flat.take());
-        let Some(mut flat) = flat else { return };
+        let Some(mut flat) = self.work.review.flat.take() else { return };
         let encounters = (self.tape.resources.len() > 1).then(|| self.encounters_by_url());
         let mut texts = self.texts();
-        let is_labelled = self.work.review.as_ref().is_some_and(|review| review.labeller.is_some());
+        let is_labelled = self.work.review.labeller.is_some();
         flat.visits =
             vec![Default::default(); if is_labelled { self.tape.resources.len() } else { 0 }];
         for members in flat.members.chunk_by(|a, b| a.resource == b.resource) {
@@ -236,9 +233,7 @@ impl<'a> Splicer<'a> {
         }
         let mut resources = self.tape.resources.iter();
         flat.visits.retain(|_| resources.next().is_some_and(|it| !self.is_removed(it.entry)));
-        if let Some(review) = &mut self.work.review {
-            review.flat = Some(flat);
-        }
+        self.work.review.flat = Some(flat);
     }
 
     /// The ids of a Bundle's encounters, to which its other entries may refer by their `fullUrl`.
@@ -254,7 +249,7 @@ impl<'a> Splicer<'a> {
 
     /// The cleaned comments and attachments with their resources, the last first.
     fn texts(&self) -> Vec<(u32, String)> {
-        let items = self.work.review.iter().flat_map(|review| review.items.iter().rev());
+        let items = self.work.review.items.iter().rev();
         (items.filter(|item| matches!(item.content, Content::Text | Content::Document)))
             .filter(|item| item.entry != NONE && !self.is_removed(item.entry))
             .filter_map(|item| {

@@ -1,4 +1,4 @@
-//! Cleans the displays and texts of concepts, under rules of version 4.
+//! Cleans the displays and texts of concepts.
 //!
 //! A label has no sentence around it, and the text model takes many an unknown word in it for a
 //! name: a brand, an abbreviation, a diagnosis in German. The display of a diagnosis, a test or a
@@ -11,11 +11,11 @@ use std::sync::{Arc, LazyLock};
 use medveil_deid_core::action::Effect;
 use medveil_deid_core::known_list::KnownList;
 use medveil_identifiers::name::{is_eastern, is_western_name};
-use medveil_notes::{COMMON_WORDS, Finding, Known, Layer};
+use medveil_notes::{COMMON_WORDS, Cleaner, Finding, Known, Layer, Scope};
 
 use crate::content::Content;
 use crate::node::Node;
-use crate::screen::{KeptValue, default_cleaner, is_standard};
+use crate::screen::{KeptValue, is_standard};
 use crate::splice::{Place, Refused, Splicer};
 use crate::walk::Entry;
 
@@ -93,14 +93,16 @@ impl Splicer<'_> {
             return false;
         }
         let told = self.record.told();
-        let review = self.work.review.as_mut().filter(|review| review.restores_labels);
-        let Some(review) = review else { return false };
+        let review = &mut self.work.review;
+        if !review.restores_labels {
+            return false;
+        }
         let people = &**review.people.get_or_insert_with(|| {
             Arc::new(Known::new(told.iter().map(|(kind, text)| (*kind, text.as_str()))))
         });
         let known: Vec<&Known> =
             [people].into_iter().chain(review.list.as_deref().map(KnownList::known)).collect();
-        let findings = default_cleaner().find(text, &known);
+        let findings = Cleaner::of(Scope::Passage).find(text, &known);
         !findings.is_empty() && findings.iter().all(|finding| is_weak_guess(finding, text))
     }
 }

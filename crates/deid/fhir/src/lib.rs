@@ -1,6 +1,6 @@
 //! De-identification of FHIR R4 (4.0.1) JSON.
 //!
-//! **Internal:** users reach it through `medveil-clinical`.
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
 //! Rules name elements by [paths](path) (`match = { fhir = "Patient.name" }`). They are compiled
 //! over the [model] of FHIR into an [automaton]. A record is a resource or a Bundle of resources.
@@ -17,10 +17,10 @@
 //! - **Links survive**: an action on ids replaces the id in
 //!   `Resource.id`, in references and in `fullUrl` by one function ([reference](mod@reference)).
 //! - **Valid stays valid**: the output is FHIR wherever the input was. A required element that a
-//!   rule empties is marked as masked; rules before version 4 leave it out ([splice]). Changed
-//!   resources carry [security labels](security).
-//! - **Meaning stays**, from rules 4 on: a resource that would lose a modifier, or elements of
-//!   another FHIR version, is withheld. Kept codes are searched for identifiers.
+//!   rule empties is marked as masked ([splice]). Changed resources carry
+//!   [security labels](security).
+//! - **Meaning stays**: a resource that would lose a modifier, or elements of another FHIR version,
+//!   is withheld. Kept codes are searched for identifiers.
 //! - **Untouched bytes stay**: a part that no rule changes is copied byte for byte, with its
 //!   spacing and the spelling of its numbers.
 //! - Errors name a byte and a path, never a value.
@@ -59,7 +59,6 @@ use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::loss::Loss;
 use medveil_deid_core::plan::{Invalid, Match, Plan, Unmatched};
 use medveil_deid_core::relabel::Labeller;
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Record, Study};
 use medveil_errors::Coded;
 
@@ -110,11 +109,7 @@ pub use conditional::ConditionalReferences;
 pub use content::ContentCounts;
 use content::Review;
 pub use extensions::LostExtensions;
-pub use file::dry_run;
-pub use file::{
-    FhirFileError, FhirOutcome, deidentify, deidentify_to, hash as hash_file,
-    hash_under as hash_file_under,
-};
+pub use file::{FhirFileError, FhirOutcome, deidentify_to, dry_run, hash_under as hash_file_under};
 pub use flat::read_patients;
 pub use identity::link;
 use model::Model;
@@ -141,11 +136,9 @@ pub struct FhirExecutor {
     references: Arc<ConditionalReferences>,
     patients: Option<Arc<PatientIndex>>,
     kept: kept::KeptIdentifiers,
-    /// The state with which each thread begins, if the rules judge content.
-    review: Option<Box<Review>>,
+    /// The state with which each thread begins.
+    review: Review,
     content: Mutex<ContentCounts>,
-    /// Whether recoding also removes the demographics among results.
-    protects_answers: bool,
     sink: Option<Sink>,
     amendments: Option<Arc<Amendments>>,
     /// Recodes the patients of files after the rules.
@@ -282,12 +275,15 @@ pub struct Scratch {
 impl Scratch {
     /// Writes the labels of its visits into the record that was processed last.
     fn relabel(&self, released: &[u8]) -> Option<relabel::Edit> {
-        let review = self.work.review.as_ref().filter(|_| !released.is_empty())?;
+        if released.is_empty() {
+            return None;
+        }
+        let review = &self.work.review;
         Some(relabel::record(released, &review.flat.as_ref()?.visits, review.labeller.as_ref()?))
     }
 
     fn flattener(&mut self) -> Option<&mut flat::Flattener> {
-        self.work.review.as_mut()?.flat.as_deref_mut()
+        self.work.review.flat.as_deref_mut()
     }
 
     /// Whether the record that was processed last can hold a Patient that
@@ -299,8 +295,7 @@ impl Scratch {
 
     /// Whether the last record was withheld, as opposed to written or dropped by a rule.
     fn has_withheld(&self, outcome: RecordOutcome) -> bool {
-        let review = self.work.review.as_ref();
-        review.is_some_and(|review| review.is_withheld || outcome == RecordOutcome::UnknownType)
+        self.work.review.is_withheld || outcome == RecordOutcome::UnknownType
     }
 
     /// Whether the last record has lost a resource as a whole.
@@ -377,11 +372,9 @@ impl FhirExecutor {
             Unmatched::Drop => Policy::Drop,
             Unmatched::Keep => Policy::Keep,
         };
-        let mut program = Program::new(&paths, unmatched, unmatched);
-        program.judges_content = Rules::of_plan(plan).records.judges_content;
-        program.judges_extensions = Rules::of_plan(plan).follows_dictionary;
+        let program = Program::new(&paths, unmatched, unmatched);
         Ok(FhirExecutor {
-            review: program.judges_content.then(|| Box::new(Review::new(plan, study))),
+            review: Review::new(plan, study),
             content: Mutex::default(),
             program: Arc::new(program),
             noisy: (0..rules.len()).filter(|at| rules[*at].cost != (0, 0)).collect(),
@@ -392,7 +385,6 @@ impl FhirExecutor {
             references: Arc::default(),
             patients: study.patients().filter(|index| index.concerns_resources()).cloned(),
             kept: kept::KeptIdentifiers::default(),
-            protects_answers: Rules::of_plan(plan).hides_implied_values,
             sink: None,
             recoder: None,
             wants_only_extremes: false,
@@ -414,17 +406,13 @@ impl FhirExecutor {
 
     /// Sets the receiver of the rows of all later files.
     pub fn set_sink(&mut self, sink: Option<Sink>) {
-        if let Some(review) = &mut self.review {
-            review.flat = sink.is_some().then(Box::default);
-        }
+        self.review.flat = sink.is_some().then(Box::default);
         self.sink = sink;
     }
 
     /// Sets the labels of the visits in all later files. They apply while there is a sink.
     pub fn set_labeller(&mut self, labeller: Labeller) {
-        if let Some(review) = &mut self.review {
-            review.labeller = Some(labeller);
-        }
+        self.review.labeller = Some(labeller);
     }
 
     /// Sets what compares the values of all later records before and after their labels.
@@ -446,9 +434,7 @@ impl FhirExecutor {
 
     /// The walk has also counted the elements of resources that were then withheld.
     fn amend_withheld(&self, raw: &[u8], cleaned: &[u8], scratch: &mut Scratch) {
-        if self.amendments.as_ref().is_some_and(|all| all.is_complete())
-            && (cleaned.is_empty() || scratch.has_cut_resource())
-        {
+        if self.amendments.is_some() && (cleaned.is_empty() || scratch.has_cut_resource()) {
             self.amend(raw, cleaned, scratch);
         }
     }
@@ -472,16 +458,16 @@ impl FhirExecutor {
         self.kept.paths()
     }
 
-    /// The content of the files that were released so far. `None` if the rules do not count it.
-    pub fn content(&self) -> Option<ContentCounts> {
-        let counts = self.content.lock().unwrap_or_else(PoisonError::into_inner);
-        self.review.is_some().then(|| counts.clone())
+    /// The content of the files that were released so far.
+    pub fn content(&self) -> ContentCounts {
+        self.content.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     fn add_content(&self, scratch: &Scratch) {
-        if let Some(review) = &scratch.work.review {
-            self.content.lock().unwrap_or_else(PoisonError::into_inner).add(&review.counts);
-        }
+        self.content
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .add(&scratch.work.review.counts);
     }
 
     /// Whether the plan removes an identifier of this system from resources of a type, or a part of
@@ -550,8 +536,8 @@ impl FhirExecutor {
         scratch.skimmer.clear();
         let strict = self.invalid == Invalid::Fail;
         let Scratch { automaton, tape, skimmer, work, .. } = scratch;
-        work.review.iter_mut().for_each(|review| review.begin_record());
-        let review = work.review.as_deref_mut();
+        work.review.begin_record();
+        let review = &mut work.review;
         match Walker::new(text, automaton, tape, skimmer, strict).with_review(review).record() {
             Ok(()) => {}
             Err(Fault { kind: FaultKind::UnknownResource, .. }) if !strict => {

@@ -24,19 +24,14 @@ impl Splicer<'_> {
     /// URL, a narrative without its text and an entry without its resource mean nothing. Some
     /// validators reject a choice of a primitive that has only its `_` sibling.
     pub(crate) fn can_mask(&self, member: &Entry) -> bool {
-        self.automaton.judges_content() && {
-            let key = self.key(member);
-            let is_object = self.text.as_bytes()[member.value as usize] == b'{';
-            !matches!(&*key, "url" | "div" | "resource")
-                && (is_object || Model::r4().choice(&key).is_none())
-        }
+        let key = self.key(member);
+        let is_object = self.text.as_bytes()[member.value as usize] == b'{';
+        !matches!(&*key, "url" | "div" | "resource")
+            && (is_object || Model::r4().choice(&key).is_none())
     }
 
     /// Masks the removed members that their objects require.
     pub(crate) fn mask_required(&mut self) {
-        if !self.automaton.judges_content() {
-            return;
-        }
         for at in 0..self.tape.entries.len() {
             let entry = &self.tape.entries[at];
             if entry.required

@@ -11,18 +11,9 @@ use crate::scan;
 
 type Found = Vec<(Kind, String)>;
 
-/// The names, numbers and addresses in a resource or Bundle.
+/// The names, numbers and addresses in a resource or Bundle. Of a Bundle's many numbers, only those
+/// of people, their visits and their insurance are collected.
 pub(super) fn named(record: &str) -> Found {
-    let (bytes, mut found) = (record.as_bytes(), Vec::new());
-    look(Node { bytes, at: scan::space(bytes, 0) }, "", 0, &mut found);
-    found.sort_unstable();
-    found.dedup();
-    found
-}
-
-/// Like [`named`]. Of a Bundle's many numbers, only those of people, their visits and their
-/// insurance are collected.
-pub(super) fn named_by_resource(record: &str) -> Found {
     let (bytes, mut found) = (record.as_bytes(), Vec::new());
     Node::resources(bytes, &mut |ty, resource| {
         let is_entry = resource.at > scan::space(bytes, 0);

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_errors::{Message, phrase};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -43,7 +44,7 @@ struct Entry {
 /// The patient of a record: the id of a `Patient`, or of the patient to whom the record refers. For
 /// a Bundle, it is the patient of all resources that belong to somebody. An unreadable record has
 /// no patient.
-pub fn patient(record: &[u8]) -> Result<Option<String>, String> {
+pub fn patient(record: &[u8]) -> Result<Option<String>, Message> {
     let text = record.strip_prefix(b"\xef\xbb\xbf").unwrap_or(record).trim_ascii();
     let Ok(resource) = serde_json::from_slice::<Resource>(text) else { return Ok(None) };
     let (mut known, mut patients) = (BTreeMap::new(), BTreeSet::new());
@@ -52,11 +53,12 @@ pub fn patient(record: &[u8]) -> Result<Option<String>, String> {
     let mut patients = patients.into_iter();
     match (patients.next(), patients.next()) {
         (patient, None) => Ok(patient.filter(|id| !id.is_empty())),
-        _ => {
-            Err("a Bundle of several patients is one record, which goes as a whole or not at all: \
-            write a Bundle for each patient, or NDJSON"
-                .into())
-        }
+        _ => Err(phrase!(
+            "a Bundle of several patients is one record, which goes as a whole or not at all: \
+             write a Bundle for each patient, or NDJSON",
+            "含多名患者的 Bundle 是一条记录，只能整体发布或整体不发布：\
+             请为每名患者各写一个 Bundle，或改用 NDJSON"
+        )),
     }
 }
 
@@ -178,7 +180,7 @@ mod tests {
         let one = bundle(&[by_url, person, by_id, clinic, of_clinic]);
         assert_eq!(of(&one).as_deref(), Some("p1"));
         assert_eq!(of(&bundle(&[clinic, of_clinic])), None);
-        let said = patient(bundle(&[person, other]).as_bytes()).unwrap_err();
+        let said = patient(bundle(&[person, other]).as_bytes()).unwrap_err().to_string();
         assert!(said.contains("several patients") && !said.contains("p2"), "{said}");
         let inner = format!("{{\"resource\":{}}}", bundle(&[other]));
         assert!(patient(bundle(&[person, &inner]).as_bytes()).is_err(), "a Bundle in a Bundle");

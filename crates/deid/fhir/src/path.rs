@@ -24,7 +24,7 @@
 
 use medveil_deid_core::fhirpath;
 use medveil_deid_core::fhirpath::{Form, Node, Operator, SyntaxError, SyntaxFault};
-use medveil_errors::{Coded, Message, phrase, recall, term};
+use medveil_errors::{Coded, Message, phrase};
 
 use crate::model::{Category, Model, TypeId};
 
@@ -112,12 +112,12 @@ pub struct PathError {
 pub enum PathFault {
     /// Another token is expected here.
     #[error("expected {expected}, found {found}")]
-    #[coded("plan.fhir_path", "此处应为{}，实际为{}", recall(expected), recall(found))]
+    #[coded("plan.fhir_path", "此处应为{expected}，实际为{found}")]
     Expected {
         /// The token that is expected.
-        expected: &'static str,
+        expected: Message,
         /// The token that is there.
-        found: String,
+        found: Message,
     },
     /// No type that the path can have reached has this element.
     #[error("no element `{name}` here{}", hint(suggestion))]
@@ -224,7 +224,7 @@ impl Reader {
             }
             Form::Operation(Operator::As, parts) => match parts.as_slice() {
                 [inner, ty] => Ok(self.of_type(self.nodes(inner)?, self.type_name(ty)?)),
-                _ => Err(expected(term("the name of a type", "类型名"), part)),
+                _ => Err(expected(phrase!("the name of a type", "类型名"), part)),
             },
             Form::Name(None, name) => self.start(name, part.column),
             Form::Name(Some(on), name) => {
@@ -245,7 +245,7 @@ impl Reader {
             }
             Form::Item(..) => Err(PathError { column: part.column, fault: PathFault::Index }),
             _ => Err(expected(
-                term("a resource type, an element or a function", "资源类型、元素或函数"),
+                phrase!("a resource type, an element or a function", "资源类型、元素或函数"),
                 part,
             )),
         }
@@ -354,7 +354,7 @@ impl Reader {
         };
         Ok(match (name, arguments) {
             ("nodesByType", [ty]) => {
-                let name = text(ty, term("the name of a type in quotes", "带引号的类型名"))?;
+                let name = text(ty, phrase!("the name of a type in quotes", "带引号的类型名"))?;
                 self.check_type(&name, ty.column)?;
                 let named =
                     self.model.types().filter(|(id, _)| self.model.instance_name(*id) == name);
@@ -362,7 +362,7 @@ impl Reader {
                 step(Step::NodesByType(name), Some(reach))
             }
             ("nodesByName", [name]) => {
-                let name = text(name, term("the name of elements in quotes", "带引号的元素名"))?;
+                let name = text(name, phrase!("the name of elements in quotes", "带引号的元素名"))?;
                 step(Step::NodesByName(name), Some(Reach::Any))
             }
             ("descendants", []) => step(Step::Descendants, Some(Reach::Any)),
@@ -421,17 +421,17 @@ impl Reader {
                     }
                     (Operator::Is, [left, ty]) => self.is(left, self.type_name(ty)?),
                     _ => Err(expected(
-                        term("`=`, `!=`, `is`, `and` or `or`", "`=`、`!=`、`is`、`and` 或 `or`"),
+                        phrase!("`=`, `!=`, `is`, `and` or `or`", "`=`、`!=`、`is`、`and` 或 `or`"),
                         part,
                     )),
                 };
             }
             Form::Call(on, name, arguments) => (on.as_deref(), name.as_str(), arguments.as_slice()),
-            _ => return Err(expected("a condition", part)),
+            _ => return Err(expected(phrase!("a condition", "条件"), part)),
         };
         let comparison = match (name, arguments) {
             ("not", []) => {
-                let on = on.ok_or_else(|| expected("a condition", part))?;
+                let on = on.ok_or_else(|| expected(phrase!("a condition", "条件"), part))?;
                 return Ok(Criteria::Not(Box::new(self.criteria(on)?)));
             }
             ("exists", []) => return self.some(on, Vec::new(), &Criteria::Exists),
@@ -445,7 +445,7 @@ impl Reader {
             _ => return Err(unknown_function(name, &NAMES, part)),
         };
         let wanted =
-            Literal::Text(text(&arguments[0], term("a text in quotes", "带引号的字符串"))?);
+            Literal::Text(text(&arguments[0], phrase!("a text in quotes", "带引号的字符串"))?);
         self.some(on, Vec::new(), &|path| Criteria::Compare(path, comparison, wanted.clone()))
     }
 
@@ -512,7 +512,7 @@ impl Reader {
             Form::Operation(Operator::As, parts) if parts.len() == 2 => {
                 self.some_of_type(&parts[0], self.type_name(&parts[1])?, rest, ask)
             }
-            _ => Err(expected(term("an element", "元素"), part)),
+            _ => Err(expected(phrase!("an element", "元素"), part)),
         }
     }
 
@@ -542,7 +542,7 @@ impl Reader {
             Form::Name(on, name) if on.as_deref().is_none_or(qualifier) => {
                 self.check_type(name, part.column)
             }
-            _ => Err(expected(term("the name of a type", "类型名"), part)),
+            _ => Err(expected(phrase!("the name of a type", "类型名"), part)),
         }
     }
 
@@ -582,11 +582,12 @@ fn type_filter(part: &Node) -> Option<(&Node, &Node)> {
 
 /// The condition of `extension(url)`.
 fn has_url(url: &Node) -> Result<Criteria, PathError> {
-    let url = Literal::Text(text(url, term("the extension's url in quotes", "带引号的扩展 URL"))?);
+    let url =
+        Literal::Text(text(url, phrase!("the extension's url in quotes", "带引号的扩展 URL"))?);
     Ok(Criteria::Compare(vec!["url".into()], Comparison::Equal, url))
 }
 
-fn text(part: &Node, what: &'static str) -> Result<String, PathError> {
+fn text(part: &Node, what: Message) -> Result<String, PathError> {
     match &part.form {
         Form::Text(text) => Ok(text.clone()),
         _ => Err(expected(what, part)),
@@ -600,11 +601,11 @@ fn literal(part: &Node) -> Result<Literal, PathError> {
         Form::Boolean(truth) => Literal::Boolean(*truth),
         Form::Negative(inner) => match &inner.form {
             Form::Number(digits) => Literal::Number(format!("-{digits}")),
-            _ => return Err(expected("a number", inner)),
+            _ => return Err(expected(phrase!("a number", "数字"), inner)),
         },
         _ => {
             return Err(expected(
-                term(
+                phrase!(
                     "a text in quotes, a number, `true` or `false`",
                     "带引号的字符串、数字、`true` 或 `false`",
                 ),
@@ -614,7 +615,7 @@ fn literal(part: &Node) -> Result<Literal, PathError> {
     })
 }
 
-fn expected(expected: &'static str, part: &Node) -> PathError {
+fn expected(expected: Message, part: &Node) -> PathError {
     let fault = PathFault::Expected { expected, found: part.found() };
     PathError { column: part.column, fault }
 }

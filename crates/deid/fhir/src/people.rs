@@ -97,9 +97,7 @@ impl Splicer<'_> {
         self.work.subject_of = Some(resource);
         self.read_subject(resource);
         let work = &mut *self.work;
-        if self.automaton.judges_content() {
-            work.raw_subject.clone_from(&work.subject);
-        }
+        work.raw_subject.clone_from(&work.subject);
         let index = work.patients.as_ref();
         if let Some(id) =
             index.and_then(|index| index.patient(&Identifier::resource(&work.subject)))

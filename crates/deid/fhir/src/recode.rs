@@ -44,12 +44,7 @@ pub(super) fn may_hold_patient(json: &[u8]) -> bool {
 }
 
 /// Recodes `cleaned`, which the rules made of `raw`; `None` if nothing changes.
-pub(super) fn record(
-    raw: &[u8],
-    cleaned: &[u8],
-    recoder: &Recoder,
-    protects_answers: bool,
-) -> Option<Vec<u8>> {
+pub(super) fn record(raw: &[u8], cleaned: &[u8], recoder: &Recoder) -> Option<Vec<u8>> {
     static MARKS: LazyLock<Vec<Finder<'static>>> = LazyLock::new(|| {
         let marks = ["\"Patient\"", "Person\"", "Age\"", "\\u00"];
         marks.into_iter().chain(AGE_CODES).map(Finder::new).collect()
@@ -60,7 +55,7 @@ pub(super) fn record(
         let rest = &cleaned[at + VALUE.needle().len()..];
         !rest.starts_with(b"\"") && !rest.starts_with(b"Quantity")
     };
-    if !(protects_answers && VALUE.find_iter(cleaned).any(may_answer)) {
+    if !VALUE.find_iter(cleaned).any(may_answer) {
         MARKS.iter().find_map(|mark| mark.find(cleaned))?;
     }
     let (before, mut after) = (patients(raw), patients(cleaned));
@@ -69,7 +64,7 @@ pub(super) fn record(
         after.clear();
     }
     let patients = after.into_iter().zip(before).map(|((at, _), (_, id))| (at, id)).collect();
-    let rewriter = Rewriter { bytes: cleaned, patients, recoder, protects_answers };
+    let rewriter = Rewriter { bytes: cleaned, patients, recoder };
     rewriter.value(scan::space(cleaned, 0), "")
 }
 
@@ -95,7 +90,6 @@ struct Rewriter<'a> {
     /// The raw identifiers of the patients to recode, sorted by offset.
     patients: Vec<(usize, String)>,
     recoder: &'a Recoder,
-    protects_answers: bool,
 }
 
 impl Rewriter<'_> {
@@ -124,7 +118,7 @@ impl Rewriter<'_> {
         let ty = node.member_text("resourceType");
         let resource = ty.as_deref().unwrap_or(resource);
         let is_age = resource == "Observation" && has_age_code(node);
-        let is_answer = self.protects_answers && answers_demographic(node, resource);
+        let is_answer = answers_demographic(node, resource);
         let (mut members, mut has_lost) = (Vec::new(), false);
         for (key, at) in criteria::members(self.bytes, node.at) {
             let name = key.text(self.bytes);

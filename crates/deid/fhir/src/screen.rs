@@ -10,7 +10,7 @@ use foldhash::fast::FixedState;
 use medveil_deid_core::action::Effect;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
-use medveil_notes::{Cleaner, Model};
+use medveil_notes::{Cleaner, Scope};
 
 use crate::content::Content;
 use crate::criteria::members;
@@ -131,7 +131,7 @@ impl Screen {
         if is_short_number || self.read[hash as usize % REMEMBERED] == hash {
             return false;
         }
-        let findings = default_cleaner().find(code, &[]);
+        let findings = Cleaner::of(Scope::Passage).find(code, &[]);
         let is_found = findings.iter().any(|finding| {
             let piece = &code[finding.start..finding.end];
             match finding.kind {
@@ -170,9 +170,7 @@ impl Splicer<'_> {
         if !self.identifies(value, entry.resource) {
             return Effect::Kept;
         }
-        if let Some(review) = &mut self.work.review {
-            review.counts.identifying_codes += 1;
-        }
+        self.work.review.counts.identifying_codes += 1;
         Effect::Removed
     }
 
@@ -185,7 +183,7 @@ impl Splicer<'_> {
             numbers.dedup();
             numbers.extend(work.patients.iter().flat_map(|index| index.aliases(&work.subject)));
         }
-        work.review.as_mut().is_some_and(|review| review.screen.identifies(value, &numbers))
+        work.review.screen.identifies(value, &numbers)
     }
 
     /// Whether the resource is about a patient, whose id in the source is then `raw_subject`.
@@ -197,11 +195,6 @@ impl Splicer<'_> {
         }
         has_patient
     }
-}
-
-/// The cleaner of `clean-text` without parameters.
-pub(crate) fn default_cleaner() -> Cleaner<'static> {
-    Cleaner::new(Model::built_in(), Cleaner::CAUTION).with_corrections(true)
 }
 
 /// Whether the `Coding` at this offset is of a published code system.

@@ -3,20 +3,20 @@
 //! The output is the input with ranges removed or replaced. So bytes that no rule touches are
 //! copied unchanged. The remaining record is valid FHIR if the input was:
 //! - A list or object that loses its last member is removed too, and so on upwards, because FHIR
-//!   has no empty ones. An object is also removed if only an id is left in it, if it is an
-//!   extension with only its URL, or if it lacks a required part. So a plan that keeps
-//!   `Observation.component.value` must keep `Observation.component.code`.
+//!   has no empty ones. An object is also removed if only an id is left in it, or if it is an
+//!   extension with only its URL.
+//! - A required part is masked, and its object stays. Only if it cannot be masked does the object
+//!   go too.
 //! - Lists of primitives and their `_` siblings are kept aligned with `null`. A position that is
 //!   removed on both sides disappears.
 //! - A resource keeps its `resourceType`, whatever else is removed.
-//! - Under rules of version 4, a required part is masked instead, and its object stays.
 //! - A value that is not valid for its FHIR type is removed.
 
 use std::hash::BuildHasher;
 use std::sync::Arc;
 
 use foldhash::quality::FixedState;
-use medveil_deid_core::action::{Cell, Document, Effect, Reads, Refusal, Secret, Transform};
+use medveil_deid_core::action::{Cell, Effect, Reads, Refusal, Secret, Transform};
 use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::plan::Invalid;
 use medveil_deid_core::study::Record;
@@ -25,7 +25,7 @@ use crate::automaton::{Automaton, Form, Role, RuleId, StateId};
 use crate::conditional::ConditionalReferences;
 use crate::content::{Content, Review};
 use crate::model::Model;
-use crate::named::{named, named_by_resource};
+use crate::named::named;
 use crate::pattern::Pattern;
 use crate::people::People;
 use crate::reference::Search;
@@ -86,13 +86,12 @@ pub struct Refused {
 }
 
 /// Memory for the second step, apart from the tape. It is kept between records to save allocations.
-#[derive(Default)]
 pub struct Workspace {
     pub(super) replacements: Vec<u8>,
     labels: Vec<Labels>,
     /// The id of the patient of the resource that was looked up last.
     pub(super) subject: String,
-    /// That id as the record has it, before the patient index is asked. Only a review needs it.
+    /// That id as the record has it, before the patient index is asked.
     pub(super) raw_subject: String,
     pub(super) has_subject: bool,
     pub(super) subject_of: Option<u32>,
@@ -111,8 +110,7 @@ pub struct Workspace {
     /// Recent replacements. The same patient, encounter and day recur in line after line.
     replaced: Vec<Replaced>,
     inserts: Vec<(u32, u32, u32)>,
-    /// `None` under rules that do not judge content.
-    pub(super) review: Option<Box<Review>>,
+    pub(super) review: Review,
     /// The number of bytes of the last written record up to the end of the first labels, if nothing
     /// else changes before them.
     pub opening: usize,
@@ -136,9 +134,28 @@ impl Workspace {
     pub(super) fn new(
         references: Arc<ConditionalReferences>,
         patients: Option<Arc<PatientIndex>>,
-        review: Option<Box<Review>>,
+        review: Review,
     ) -> Workspace {
-        Workspace { references, patients, review, ..Workspace::default() }
+        Workspace {
+            replacements: Vec::new(),
+            labels: Vec::new(),
+            subject: String::new(),
+            raw_subject: String::new(),
+            has_subject: false,
+            subject_of: None,
+            people: None,
+            references,
+            patients,
+            patient: None,
+            occurrences: Vec::new(),
+            id_rule: None,
+            value: String::new(),
+            replaced: Vec::new(),
+            inserts: Vec::new(),
+            review,
+            opening: 0,
+            invalid: 0,
+        }
     }
 
     /// The number of values of the current record that each rule was applied to, without remembered
@@ -260,9 +277,7 @@ impl Splicer<'_> {
         if content.is_screened() && self.rules[rule as usize].transform.is_none() {
             return Ok(self.screen(&entry, content));
         }
-        if content == Content::Text
-            && self.work.review.as_ref().is_some_and(|review| review.withholds_comments)
-        {
+        if content == Content::Text && self.work.review.withholds_comments {
             return Ok(Effect::Removed);
         }
         if content == Content::Result
@@ -351,17 +366,12 @@ impl Splicer<'_> {
                 self.rename_value(&at, &text, Pattern::Id)?
             }
             (true, _) => self.rename_value(&at, &text, Pattern::Any)?,
-            (false, _) if self.automaton.judges_content() && self.asks_who(rule) => {
-                match self.automaton.content(state) {
-                    label @ (Content::Display | Content::ConceptText) => {
-                        self.clean_label(&at, label, &text)?
-                    }
-                    _ => self.clean(&at, ty, &text)?,
+            (false, _) if self.asks_who(rule) => match self.automaton.content(state) {
+                label @ (Content::Display | Content::ConceptText) => {
+                    self.clean_label(&at, label, &text)?
                 }
-            }
-            (false, _) if ty == "base64Binary" && self.asks_who(rule) => {
-                self.clean_document(&at, &text)?
-            }
+                _ => self.clean(&at, ty, &text)?,
+            },
             (false, _) => self.transform(&at, &text)?,
         };
         if effect != Effect::Replaced {
@@ -381,17 +391,6 @@ impl Splicer<'_> {
         self.rules[rule as usize].transform.as_ref().is_some_and(|by_kind| by_kind.plain.asks_who())
     }
 
-    /// Applies an action to the text of an attachment. Other attachments are removed, because
-    /// nobody looks into them.
-    fn clean_document(&mut self, at: &Place<'_>, encoded: &str) -> Result<Effect, Refused> {
-        let Some(document) = Document::read(encoded) else { return Ok(Effect::Removed) };
-        let effect = self.transform(at, document.text())?;
-        if effect == Effect::Replaced {
-            self.work.value = Document::write(&self.work.value);
-        }
-        Ok(effect)
-    }
-
     /// Applies an action to a text. If it is replaced, the new text is `work.value`.
     pub(super) fn transform(&mut self, at: &Place<'_>, text: &str) -> Result<Effect, Refused> {
         let prepared = &self.rules[at.rule as usize];
@@ -402,8 +401,7 @@ impl Splicer<'_> {
             self.find_subject(at.entry.resource);
         }
         if by_kind.plain.asks_who() {
-            let collect = if self.automaton.judges_content() { named_by_resource } else { named };
-            self.record.tell(|| collect(self.text));
+            self.record.tell(|| named(self.text));
         }
         let work = &mut *self.work;
         let subject = (!prepared.by_value && work.has_subject).then_some(Secret(&work.subject));

@@ -1,4 +1,4 @@
-//! Prepares results, narratives and attachments for `clean-text`, under rules of version 4.
+//! Prepares results, narratives and attachments for `clean-text`.
 
 use std::borrow::Cow;
 
@@ -49,7 +49,7 @@ impl<'a> Splicer<'a> {
     /// Whether a textual result answers a question for an identifier, such as "Emergency contact
     /// name". The text model would see the bare answer.
     pub(crate) fn answers_with_identifier(&self, result: &Entry) -> bool {
-        let Some(review) = &self.work.review else { return false };
+        let hidden = &self.work.review.hidden_kinds;
         let mut labels = Vec::new();
         for code in self.node(result.parent).children("code") {
             labels.extend(code.member_text("text"));
@@ -64,7 +64,7 @@ impl<'a> Splicer<'a> {
         }
         labels.iter().any(|label| {
             header_kind(label).is_some_and(|kind| {
-                review.hidden_kinds.contains(&kind) && (kind != Kind::Age || is_patients_age(label))
+                hidden.contains(&kind) && (kind != Kind::Age || is_patients_age(label))
             })
         })
     }
@@ -84,9 +84,7 @@ impl<'a> Splicer<'a> {
             Effect::Replaced => write(&self.work.value),
             effect => return Ok(effect),
         };
-        if let Some(review) = &mut self.work.review {
-            review.counts.omitted_objects += omitted as u64;
-        }
+        self.work.review.counts.omitted_objects += omitted as u64;
         Ok(Effect::Replaced)
     }
 

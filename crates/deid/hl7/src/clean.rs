@@ -57,14 +57,8 @@ pub struct Executor {
     labeller: Option<Labeller>,
     amendments: Option<Arc<Amendments>>,
     pub(crate) sink: Option<Sink>,
-    /// Whether recoding also removes the demographics among results.
-    protects_answers: bool,
     patients: Option<Arc<PatientIndex>>,
     repeats: Option<Repeats>,
-    /// Whether the lines of a report are cleaned as one text.
-    joins_lines: bool,
-    /// Whether a required field gets a constant when its value is removed.
-    fills_required: bool,
     /// Whether the lines around messages are written. They are only if no message is dropped or
     /// moved.
     keeps_batches: bool,
@@ -122,7 +116,6 @@ impl Executor {
         letters: Option<Letters>,
     ) -> Result<Executor, PlanFault> {
         let rules = Rules::new(plan, study, false)?;
-        let version = medveil_deid_core::rules::Rules::of_run(plan, study);
         let drops = |rule: &medveil_deid_core::plan::Rule| {
             rule.action.drops_records() && matches!(rule.matcher, Match::Kind(_) | Match::Hl7(_))
         };
@@ -136,11 +129,8 @@ impl Executor {
             amendments: None,
             labeller: None,
             sink: None,
-            protects_answers: version.hides_implied_values,
             patients: study.patients().cloned(),
-            repeats: version.resolves_identity.then(|| Repeats::new(plan)),
-            joins_lines: version.records.judges_content,
-            fills_required: version.records.guards_fields,
+            repeats: study.links_numbers(plan).then(|| Repeats::new(plan)),
             keeps_batches: !plan.shuffles() && !plan.rules.iter().any(drops),
             letters,
         })
@@ -381,7 +371,6 @@ impl Executor {
                 &message.with_bytes(&out[start..]),
                 &scratch.flat.visits,
                 labeller,
-                self.fills_required,
             );
             self.amend(message, &out[start..], &new);
             out.splice(start.., new);

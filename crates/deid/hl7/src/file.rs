@@ -140,28 +140,6 @@ pub fn hash(
     suite: Suite,
     job: &Job<'_>,
 ) -> Result<Side, FileError> {
-    hash_by(&|block: &Block| merkle::leaves(key, block.records()), input, suite, job)
-}
-
-/// The Merkle root of a file over its messages. `leaf_of` computes the leaf of a message.
-///
-/// # Errors
-/// A file that cannot be read or split.
-pub fn hash_with(
-    leaf_of: &(dyn Fn(&[u8]) -> Hash + Sync),
-    input: impl Read + Send,
-    suite: Suite,
-    job: &Job<'_>,
-) -> Result<Side, FileError> {
-    hash_by(&|block: &Block| block.records().map(leaf_of).collect(), input, suite, job)
-}
-
-fn hash_by(
-    leaves: &dyn Fn(&Block) -> Vec<Hash>,
-    input: impl Read,
-    suite: Suite,
-    job: &Job<'_>,
-) -> Result<Side, FileError> {
     let mut source = Records::new(input, job);
     let (mut tree, mut bytes) = (Builder::new(suite), 0);
     while let Some(block) = source.next_block()? {
@@ -169,7 +147,7 @@ fn hash_by(
             return Err(FileError::Interrupted);
         }
         bytes += block.bytes.len() as u64;
-        tree.extend(&leaves(&block));
+        tree.extend(&merkle::leaves(key, block.records()));
     }
     Ok(Side::new(&tree, tree.count(), bytes))
 }

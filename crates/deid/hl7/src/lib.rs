@@ -1,6 +1,6 @@
 //! De-identification of HL7 v2 messages.
 //!
-//! **Internal:** users reach it through `medveil-clinical`.
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
 //! A message is read in place. The [`model`] gives the meaning of each field, the rules of the plan
 //! decide its treatment, and the message is copied with the new values in place.
@@ -87,7 +87,7 @@ mod tally;
 pub use batch::check_batches;
 pub use clean::{Executor, Scratch};
 pub use fault::{Fault, FileError, MessageError, PlanFault, RuleFault};
-pub use file::{FORMAT, Outcome, Terms, deidentify, hash, hash_with};
+pub use file::{FORMAT, Outcome, Terms, deidentify, hash};
 pub use flat::read_patients;
 pub use identity::{link, link_new};
 pub use letters::Letters;

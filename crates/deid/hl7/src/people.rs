@@ -113,7 +113,6 @@ pub fn spec() -> Spec {
         // The same patient may have several messages.
         whose: Whose::Given("PID-3"),
         is_release: false,
-        known: None,
         max_classes: MAX_CLASSES,
         utility_stride: 1,
     }

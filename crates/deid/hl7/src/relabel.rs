@@ -19,7 +19,6 @@ pub(crate) fn message(
     message: &Message<'_>,
     visits: &[[String; 2]],
     labeller: &Labeller,
-    fills_required: bool,
 ) -> Vec<u8> {
     let (mut lines, mut out) = (Vec::new(), Vec::with_capacity(message.bytes.len()));
     find_lines(message.bytes, &mut lines);
@@ -35,13 +34,8 @@ pub(crate) fn message(
         patients += usize::from(&name == b"PID");
         let keys = visits.get(patients.saturating_sub(1));
         let keys = keys.map_or([""; 2], |keys| keys.each_ref().map(String::as_str));
-        let rewriter = Rewriter {
-            message,
-            name,
-            class: &class,
-            fills_required,
-            labels: VisitLabels { labeller, keys },
-        };
+        let rewriter =
+            Rewriter { message, name, class: &class, labels: VisitLabels { labeller, keys } };
         let omitted = omitted.entry((patients, name)).or_insert(0);
         match rewriter.segment(line, *omitted) {
             Some(segment) => out.extend([before, &segment].concat()),
@@ -58,8 +52,6 @@ struct Rewriter<'a> {
     name: Name,
     /// The type of the message's visit.
     class: &'a Range<usize>,
-    /// Whether a required code that is empty gets a constant.
-    fills_required: bool,
     labels: VisitLabels<'a>,
 }
 
@@ -103,7 +95,7 @@ impl Rewriter<'_> {
             }
         });
         let mut fields = Vec::from_iter(fields);
-        if let Some((number, _)) = Segment::main_field(&self.name).filter(|_| self.fills_required)
+        if let Some((number, _)) = Segment::main_field(&self.name)
             && let Some(code) = fields.get_mut(number).filter(|code| code.is_empty())
         {
             *code = placeholder(&self.name, number).unwrap_or_default().into();

@@ -228,7 +228,6 @@ impl<'a> Builder<'a> {
         };
         let places = plan.rules.iter().enumerate().map(place).collect::<Result<_, _>>()?;
         let (fields, actions, bound, alike) = Default::default();
-        let version = medveil_deid_core::rules::Rules::of_run(plan, study);
         Ok(Builder {
             plan,
             study,
@@ -239,7 +238,7 @@ impl<'a> Builder<'a> {
             bound,
             alike,
             watches: hides_identifiers(plan),
-            guards_places: version.records.guards_fields && hides(plan, Kind::Address),
+            guards_places: hides(plan, Kind::Address),
         })
     }
 
@@ -280,12 +279,10 @@ impl<'a> Builder<'a> {
         let declared = self.field(&place, &field)?;
         let Decision { fate, rule } = self.fields[usize::from(declared)].main();
         let is_text = field.meaning == Meaning::Kind(Kind::FreeText);
-        let uses_first_text_model =
-            || medveil_deid_core::rules::Rules::of_plan(self.plan).records.uses_first_text_model;
         // A plan that names the place, or keeps free text, has decided about any content.
         let is_judged = self.places.get(usize::from(rule)).is_none_or(Option::is_none)
             && (field.meaning == Meaning::Kind(Kind::LaboratoryValue)
-                || is_text && fate != Fate::Keep && !uses_first_text_model());
+                || is_text && fate != Fate::Keep);
         let mut kinds = vec![Kind::Age, Kind::BirthDate];
         if is_judged {
             kinds.extend([Kind::EventDate, Kind::Postcode, Kind::LaboratoryValue]);
@@ -313,9 +310,7 @@ impl<'a> Builder<'a> {
         for number in 1..=known.max(named.unwrap_or(0)) {
             let mut field = *Model::get().field(name, number).unwrap_or(&unknown);
             // Many senders write a reference range like a structured number: `>^11.0`.
-            if (name, number) == (b"OBX", 7)
-                && medveil_deid_core::rules::Rules::of_plan(self.plan).records.judges_content
-            {
+            if (name, number) == (b"OBX", 7) {
                 field.ty = "SN";
             }
             fields.push(self.field(&place(number), &field)?);

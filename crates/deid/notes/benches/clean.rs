@@ -18,11 +18,7 @@ fn notes(bencher: Bencher<'_, '_>) {
     let input = std::fs::read(data("notes.jsonl")).expect("it can be read");
     let notes = Example::read_all(&input[..]).expect("it has labelled notes");
     let bytes: usize = notes.iter().map(|note| note.text.len()).sum();
-    let cleaner = Cleaner::default()
-        .with_corrections(true)
-        .with_informal_forms(true)
-        .with_coordinates(true)
-        .with_clinical_facts(true);
+    let cleaner = Cleaner::default();
     let mut out = String::new();
     bencher.counter(BytesCount::new(bytes)).bench_local(|| {
         for note in &notes {

@@ -97,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_garbled_line_is_removed_whole_and_other_lines_stay() {
-        let cleaner = Cleaner::default().with_garbled_lines(true);
+        let cleaner = Cleaner::default();
         for line in ["张伟", "①张伟", "男，李秀英陪同，住院号 4711", "BP 120/80 （王芳查房）"]
         {
             for line in garbled(line) {

@@ -133,7 +133,8 @@ impl Known {
         {
             return true;
         }
-        // Released plans skip these searches also in a text with traditional characters.
+        // Even with traditional characters, a text cannot hold a name of which it lacks every
+        // character, or a number with more digits than it has.
         values.iter().all(|(kind, value)| match kind {
             Kind::PersonName => value.chars().all(|c| is_han(c) && !text.contains(c)),
             _ => {

@@ -35,7 +35,7 @@
 //! | `chinese` | the bounds of Chinese names and organisations |
 //! | `known`, `needles` | identifiers that are known beforehand; the search for them |
 //! | [`model`], `token` | the trained model; the tokens that it reads |
-//! | `context`, `terms` | the rules of model 2; its lists of words, names and medical terms |
+//! | `context`, `terms` | rules on neighbouring words; lists of words, names and medical terms |
 //! | `informal`, `demographics`, `cues` | abbreviated dates and places; age, sex and the like |
 //! | `shorthand` | dates, people and hospitals in the telegraphic style of ward notes |
 //! | `facts` | the doses, scores, past ages and exposures that stay |
@@ -87,8 +87,7 @@ mod trie;
 pub mod vocabulary;
 mod word_table;
 
-pub use cleaner::Cleaner;
-pub use cleaner::Note;
+pub use cleaner::{Cleaner, Note, Scope};
 pub use context::{heading_kind, is_everyday_label, named_in_label};
 pub use coordinates::has_coordinates;
 pub use demographics::{DEMOGRAPHICS, concerns_relative, without_age_thresholds};

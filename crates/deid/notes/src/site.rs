@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aho_corasick::AhoCorasick;
-use medveil_errors::{Coded, recall, term};
+use medveil_errors::{Coded, Message, phrase};
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name::{self, is_han};
 use regex::bytes::{Regex, RegexBuilder};
@@ -31,10 +31,10 @@ pub struct SiteRules {
 /// An invalid rule.
 #[derive(Clone, Debug, thiserror::Error, Coded)]
 #[error("line {line}: {reason}")]
-#[coded("notes.site_rule", "第 {line} 行：{}", recall(reason))]
+#[coded("notes.site_rule", "第 {line} 行：{reason}")]
 pub struct SiteRuleError {
     line: usize,
-    reason: &'static str,
+    reason: Message,
 }
 
 #[derive(Clone, Copy)]
@@ -61,15 +61,18 @@ impl SiteRules {
                     words.extend(value.split([',', '，', '、', ';', '；', '\t']).map(str::trim));
                 }
                 Some((Keyword::Pattern, _)) if rules.patterns.len() == 100 => {
-                    fail(term("a list may have at most 100 patterns", "清单最多只能有 100 条格式"));
+                    fail(phrase!(
+                        "a list may have at most 100 patterns",
+                        "清单最多只能有 100 条格式"
+                    ));
                 }
                 Some((Keyword::Pattern, value)) => {
                     match RegexBuilder::new(value).unicode(false).size_limit(1 << 18).build() {
                         Ok(pattern) if pattern.is_match(b"") => {
-                            fail(term("the pattern matches empty text", "该格式会匹配空文本"))
+                            fail(phrase!("the pattern matches empty text", "该格式会匹配空文本"))
                         }
                         Ok(pattern) => rules.patterns.push(pattern),
-                        Err(_) => fail(term(
+                        Err(_) => fail(phrase!(
                             "invalid or oversized regular expression",
                             "正则表达式无效或过大",
                         )),
@@ -78,7 +81,7 @@ impl SiteRules {
                 Some((Keyword::Misspellings, value)) => match &*value.to_ascii_lowercase() {
                     "yes" | "true" | "是" => rules.finds_misspellings = true,
                     "no" | "false" | "否" => {}
-                    _ => fail(term(
+                    _ => fail(phrase!(
                         "`misspellings` must be `yes` or `no`",
                         "`错别字` 须为 `是` 或 `否`",
                     )),

@@ -1,4 +1,4 @@
-//! The word lists of text model 2: everyday English, names, places, and medicine in both languages.
+//! The word lists: everyday English, names, places, and medicine in both languages.
 //!
 //! In each file, a heading such as `#drug` gives the class of the words below it. `vocabularies.py`
 //! builds `general_en`, `proper_en` and `medical_*` from the vocabularies that NOTICE credits. A

@@ -27,7 +27,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let (mut course, mut count, mut show, mut caution) =
         (Course::default(), 20_000, 0, Cleaner::CAUTION);
     let (mut files, mut proses) = (Vec::new(), 4);
-    let mut out = here.join("../notes/src/model/weights-2.bin");
+    let mut out = here.join("../notes/src/model/weights.bin");
     for argument in std::env::args().skip(1) {
         match argument.split_once('=') {
             Some(("rounds", value)) => course.rounds = value.parse()?,

@@ -67,7 +67,6 @@ mod person;
 mod place;
 mod prescribe;
 mod put;
-mod recognition;
 pub mod split;
 mod stream;
 pub mod tumours;
@@ -84,7 +83,6 @@ pub use patient::{
     Contact, Diagnosis, Flag, Marital, Measurement, Patient, Prescription, Social, Visit,
 };
 pub use place::{Address, Place};
-pub use recognition::is_output;
 
 /// A format that the hospital can be written in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

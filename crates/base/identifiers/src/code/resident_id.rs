@@ -20,7 +20,7 @@
 use std::fmt;
 
 use super::calendar;
-use super::division::{self, Known};
+use super::division;
 
 /// A number that satisfies every rule by which it can be checked.
 ///
@@ -177,16 +177,6 @@ impl ResidentId {
     /// by now.
     pub fn region(&self) -> u32 {
         self.region
-    }
-
-    /// The part of the region that can be placed. `None` for foreigners, whose digits are no such
-    /// division.
-    pub fn region_known(&self) -> Option<Known> {
-        match self.holder {
-            Holder::Mainland => division::known(self.region),
-            Holder::HongKong | Holder::Macao | Holder::Taiwan => Some(Known::Province),
-            Holder::Foreigner => None,
-        }
     }
 
     /// The sequence among persons who were born on the same day in the same region.

@@ -92,11 +92,8 @@ impl Walk<'_, '_> {
                 0 if gone.contains(&element.tag.0) => {
                     Decision { fate: Fate::Remove, form: Form::Gone, ..self.decide(element) }
                 }
-                // The General Study module allows it to be absent, but not empty. Earlier built-in
-                // plans stay repeatable.
-                0 if element.tag == tags::REFERENCED_STUDY_SEQUENCE
-                    && !self.executor.rules.first_text_model =>
-                {
+                // The General Study module allows it to be absent, but not empty.
+                0 if element.tag == tags::REFERENCED_STUDY_SEQUENCE => {
                     Decision { form: Form::Gone, ..self.decide(element) }
                 }
                 0 => self.decide(element),

@@ -66,7 +66,6 @@ impl Walk<'_, '_> {
         let cleans_text = self.executor.rules.actions[usize::from(action)].cleans_text;
         // The model for notes takes the names of series and organs for those of people.
         let is_term = cleans_text
-            && !self.executor.rules.first_text_model
             && matches!(element.vr, VR::LO | VR::SH)
             && !self.identifiers.are_in(element.tag, element.vr, text.trim_matches([' ', '\0']));
         let mut new = String::new();
@@ -121,7 +120,7 @@ impl Walk<'_, '_> {
         let Walk { executor, record, scratch, subject, mention, .. } = self;
         let (vr, patient) = (element.vr, subject.as_str());
         let prepared = &executor.rules.actions[usize::from(action)];
-        let Some(text) = spell(vr, text, executor.rules.converts_ages) else {
+        let Some(text) = spell(vr, text) else {
             return Ok(Effect::Removed);
         };
         if prepared.shifts && dates::is_placeholder(&text) {

@@ -7,20 +7,20 @@ use roxmltree::Node;
 
 use super::values::{filled, own_text};
 use crate::error::Budget;
-use crate::{Container, Extracted, MAX_SIZE, Reading, decode_markup};
+use crate::{Container, Extracted, MAX_SIZE, decode_markup};
 
 pub(super) fn is_attachment(node: Node<'_, '_>) -> bool {
     (is_base64(node) || media_type(node) != PLAIN) && !own_text(node).trim().is_empty()
 }
 
 /// `None` if the attachment is no text, is damaged, or exceeds the budget of its document.
-pub(super) fn read(node: Node<'_, '_>, reading: Reading, budget: &mut Budget) -> Option<Extracted> {
+pub(super) fn read(node: Node<'_, '_>, budget: &mut Budget) -> Option<Extracted> {
     let mut bytes = own_text(node).into_bytes();
     if is_base64(node) {
         bytes.retain(|byte| !byte.is_ascii_whitespace());
         bytes = STANDARD.decode(bytes).ok()?;
         if let Some(method) = node.attribute("compression") {
-            bytes = (reading == Reading::Current).then(|| unpack(method, &bytes, budget))??;
+            bytes = unpack(method, &bytes, budget)?;
         }
     }
     let Some(container) = Container::detect(&media_type(node).replace('/', "."), &bytes) else {
@@ -30,7 +30,7 @@ pub(super) fn read(node: Node<'_, '_>, reading: Reading, budget: &mut Budget) ->
     if matches!(container, Container::Pdf | Container::Docx) {
         budget.spend(MAX_SIZE / MAX_PACKED).ok()?;
     }
-    let extracted = container.read(&bytes, &|_| None, reading).ok()?;
+    let extracted = container.extract(&bytes, &|_| None).ok()?;
     budget.spend(extracted.text.len()).ok()?;
     Some(extracted)
 }

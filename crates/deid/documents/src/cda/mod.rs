@@ -23,16 +23,15 @@ mod values;
 mod writer;
 
 use medveil_identifiers::kind::{Class, Kind};
-use medveil_notes::{Cleaner, Known, Tags};
+use medveil_notes::{Cleaner, Known, Scope, Tags};
 use roxmltree::Document;
 
 use self::writer::Writer;
-use crate::{DocumentError, Extracted, Reading, xml};
+use crate::{DocumentError, Extracted, xml};
 
 /// A parsed document.
 pub struct Cda<'a> {
     document: Document<'a>,
-    reading: Reading,
 }
 
 /// A non-empty value of a document.
@@ -99,19 +98,13 @@ impl<'a> Cda<'a> {
         if kinds::name(root) != "ClinicalDocument" || writer::prefix(root) != Some("") {
             return Err(DocumentError::Unsupported("XML other than CDA Release 2"));
         }
-        Ok(Cda { document, reading: Reading::Current })
-    }
-
-    /// Chooses the version of the readers.
-    #[must_use]
-    pub fn with_reading(self, reading: Reading) -> Cda<'a> {
-        Cda { reading, ..self }
+        Ok(Cda { document })
     }
 
     /// Writes the document with the value that `decide` returns for each field; `None` removes it.
     /// Unknown elements and unreadable attachments are counted as omitted.
     pub fn rewrite(&self, decide: &mut dyn FnMut(&Field<'_>) -> Option<String>) -> Extracted {
-        Writer::new(decide, self.reading).document(self.document.root_element())
+        Writer::new(decide).document(self.document.root_element())
     }
 
     /// The body as plain text, for a document that is attached to another. Only the header tells
@@ -119,7 +112,7 @@ impl<'a> Cda<'a> {
     pub fn to_cleaned_text(&self) -> Extracted {
         let (body, people) = (text::extract(self.document.root_element()), self.people());
         let known = Known::new(people.everybody.iter().map(|(kind, value)| (*kind, &**value)));
-        let cleaner = Cleaner::default().with_corrections(true).except_kinds(&[Kind::EventDate]);
+        let cleaner = Cleaner::of(Scope::Passage).except_kinds(&[Kind::EventDate]);
         let mut text = String::new();
         cleaner.clean(&body.text, &[&known], &Tags, &mut text);
         Extracted { text, ..body }

@@ -6,7 +6,6 @@ use roxmltree::Node;
 use super::kinds::{self, name, parent};
 use super::values::content;
 use super::writer::{Writer, prefix};
-use crate::Reading;
 use crate::draft::is_exponent;
 
 /// The text nodes of a paragraph, line or cell. Inline markup may split a name among them.
@@ -15,10 +14,8 @@ type Run<'a, 'x> = Vec<Node<'a, 'x>>;
 impl Writer<'_> {
     pub(super) fn narrative(&mut self, text: Node<'_, '_>) {
         let mut runs = vec![(Kind::FreeText, Run::new())];
-        collect(text, Kind::FreeText, self.reading, &mut Vec::new(), &mut runs);
-        if self.reading == Reading::Current {
-            self.out.omitted += text.descendants().filter(|node| is_deleted(*node)).count();
-        }
+        collect(text, Kind::FreeText, &mut Vec::new(), &mut runs);
+        self.out.omitted += text.descendants().filter(|node| is_deleted(*node)).count();
         for (kind, run) in runs {
             self.replace_run(text, kind, &run);
         }
@@ -32,7 +29,7 @@ impl Writer<'_> {
                 pieces[at - 1].push(' ');
             }
             // Cleaning may move it out of its element, and 10⁹/L must not become 109/L.
-            let is_raised = self.reading == Reading::Current && name(parent(run[at])) == "sup";
+            let is_raised = name(parent(run[at])) == "sup";
             if is_raised && is_exponent(&pieces[at - 1], &pieces[at]) {
                 pieces[at].insert(0, '^');
                 exponents.push(at);
@@ -81,11 +78,9 @@ impl Writer<'_> {
 fn collect<'a, 'x>(
     node: Node<'a, 'x>,
     kind: Kind,
-    reading: Reading,
     columns: &mut Vec<Option<Kind>>,
     runs: &mut Vec<(Kind, Run<'a, 'x>)>,
 ) {
-    let heading = |cell| heading(cell, reading);
     let cells = || node.children().filter(Node::is_element);
     if name(node) == "tr" && cells().all(|cell| name(cell) == "th") {
         *columns = cells().flat_map(|cell| vec![heading(cell); span(cell)]).take(100).collect();
@@ -96,8 +91,8 @@ fn collect<'a, 'x>(
             _ if child.is_text() => runs.last_mut().into_iter().for_each(|run| run.1.push(child)),
             _ if prefix(child).is_none() => {}
             // Cleaning may move words out of their element, which would bring these back.
-            _ if reading == Reading::Current && is_deleted(child) => {}
-            "content" | "linkHtml" | "sub" | "sup" => collect(child, kind, reading, columns, runs),
+            _ if is_deleted(child) => {}
+            "content" | "linkHtml" | "sub" | "sup" => collect(child, kind, columns, runs),
             block => {
                 let above = columns.get(column).copied().flatten();
                 let labelled =
@@ -108,13 +103,7 @@ fn collect<'a, 'x>(
                 column += span(child);
                 let (inner, mut own) = (labelled.unwrap_or(kind), Vec::new());
                 runs.push((inner, Run::new()));
-                collect(
-                    child,
-                    inner,
-                    reading,
-                    if block == "table" { &mut own } else { columns },
-                    runs,
-                );
+                collect(child, inner, if block == "table" { &mut own } else { columns }, runs);
                 runs.push((kind, Run::new()));
             }
         }
@@ -143,10 +132,9 @@ fn is_placeholder(cell: &str) -> bool {
         && medveil_notes::is_everyday_label(cell)
 }
 
-fn heading(cell: Node<'_, '_>, reading: Reading) -> Option<Kind> {
+fn heading(cell: Node<'_, '_>) -> Option<Kind> {
     let text: String = cell.descendants().take(10).filter(Node::is_text).map(content).collect();
-    let shared = || medveil_notes::heading_kind(&text).filter(|_| reading == Reading::Current);
-    kinds::label(&text).or_else(shared)
+    kinds::label(&text).or_else(|| medveil_notes::heading_kind(&text))
 }
 
 fn span(cell: Node<'_, '_>) -> usize {

@@ -7,17 +7,17 @@ use super::kinds::{name, parent};
 use super::narrative::{is_deleted, is_indented, runs_together};
 use super::values::content;
 use super::writer::prefix;
+use crate::Extracted;
 use crate::draft::{Draft, Style};
 use crate::error::Budget;
-use crate::{Extracted, Reading};
 
 /// Titles, narratives and an unstructured body. The coded entries count as one omission.
 pub(super) fn extract(root: Node<'_, '_>) -> Extracted {
-    let (mut out, mut budget) = (Draft::new(Reading::Current), Budget::new("CDA"));
+    let (mut out, mut budget) = (Draft::default(), Budget::new("CDA"));
     for node in root.descendants().filter(Node::is_element) {
         match (name(parent(node)), name(node)) {
             ("nonXMLBody", "text") if attachments::is_attachment(node) => {
-                let body = attachments::read(node, Reading::Current, &mut budget);
+                let body = attachments::read(node, &mut budget);
                 let Extracted { text, omitted } =
                     body.unwrap_or(Extracted { text: String::new(), omitted: 1 });
                 out.text.push_str(&text);

@@ -8,7 +8,6 @@ use sha2::{Digest, Sha256};
 use super::attachments::{self, is_attachment};
 use super::kinds::{self, data_type, name, parent};
 use super::writer::{Element, Writer};
-use crate::Reading;
 
 impl Writer<'_> {
     /// Decides about an element's values. Returns whether that covers its descendants.
@@ -59,7 +58,7 @@ impl Writer<'_> {
                 // The body of the document, or an image, is in another file.
                 let owner = name(parent(parent(node)));
                 let is_content = matches!(owner, "nonXMLBody" | "observationMedia");
-                self.out.omitted += usize::from(is_content && self.reading == Reading::Current);
+                self.out.omitted += usize::from(is_content);
                 element.mask();
             }
         }
@@ -119,7 +118,6 @@ impl Writer<'_> {
         let Some(whole) = filled(node, "value") else { return };
         let kind = kinds::value(node, whole);
         if kind == Some(Kind::Age)
-            && self.reading == Reading::Current
             && let Some((years, unit)) = kinds::in_years(whole, node.attribute("unit"))
         {
             // Rules for ages count years.
@@ -183,7 +181,7 @@ impl Writer<'_> {
 
     /// Replaces an embedded document by its cleaned text.
     fn attachment(&mut self, node: Node<'_, '_>, element: &mut Element) {
-        let Some(attached) = attachments::read(node, self.reading, &mut self.budget) else {
+        let Some(attached) = attachments::read(node, &mut self.budget) else {
             self.out.omitted += 1;
             return element.mask();
         };

@@ -9,11 +9,10 @@ use roxmltree::{Node, NodeId};
 use super::kinds::{self, XSI, data_type, name, parent};
 use super::{ATTRIBUTES, Field};
 use crate::error::Budget;
-use crate::{Extracted, Reading, xml};
+use crate::{Extracted, xml};
 
 pub(super) struct Writer<'a> {
     decide: &'a mut dyn FnMut(&Field<'_>) -> Option<String>,
-    pub(super) reading: Reading,
     pub(super) out: Extracted,
     /// The new content of text nodes. Any other text node is written only if it is blank.
     pub(super) texts: HashMap<NodeId, String>,
@@ -47,12 +46,9 @@ impl Element {
 }
 
 impl<'a> Writer<'a> {
-    pub(super) fn new(
-        decide: &'a mut dyn FnMut(&Field<'_>) -> Option<String>,
-        reading: Reading,
-    ) -> Self {
+    pub(super) fn new(decide: &'a mut dyn FnMut(&Field<'_>) -> Option<String>) -> Self {
         let (out, texts, codes, ids, seen) = Default::default();
-        Writer { decide, reading, out, texts, codes, budget: Budget::new("CDA"), ids, seen }
+        Writer { decide, out, texts, codes, budget: Budget::new("CDA"), ids, seen }
     }
 
     pub(super) fn document(mut self, root: Node<'_, '_>) -> Extracted {

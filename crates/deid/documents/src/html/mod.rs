@@ -8,7 +8,7 @@ use html5gum::{DefaultEmitter, StartTag, Token, Tokenizer};
 
 use self::styles::Styles;
 use crate::draft::Draft;
-use crate::{Reading, xml};
+use crate::xml;
 
 /// A web page that shows a plain text.
 pub fn html_page(text: &str) -> String {
@@ -18,22 +18,19 @@ pub fn html_page(text: &str) -> String {
     page + "</pre>\n"
 }
 
-pub(crate) fn extract(html: &str, reading: Reading) -> Draft {
-    let html = if reading == Reading::Current { without_empty(html) } else { html.into() };
+pub(crate) fn extract(html: &str) -> Draft {
+    let html = without_empty(html);
     let mut emitter = DefaultEmitter::default();
     emitter.naively_switch_states(true);
-    let (mut out, mut skipped) = (Draft::new(reading), None);
+    let (mut out, mut skipped) = (Draft::default(), None);
     let mut styles = Styles::default();
-    let (mut is_preformatted, mut is_raised, mut is_in_cell) = (false, false, false);
+    let (mut is_preformatted, mut is_in_cell) = (false, false);
     for Ok(token) in Tokenizer::new_with_emitter(&*html, emitter) {
         let (name, start) = match &token {
             Token::StartTag(tag) => (String::from_utf8_lossy(&tag.name), Some(tag)),
             Token::EndTag(tag) => (String::from_utf8_lossy(&tag.name), None),
             Token::String(text) if skipped.is_none() => {
                 let text = String::from_utf8_lossy(text);
-                if is_raised {
-                    out.power_of_ten(&text);
-                }
                 out.write(&shown(&text, is_preformatted, &out.text), styles.current());
                 continue;
             }
@@ -64,7 +61,6 @@ pub(crate) fn extract(html: &str, reading: Reading) -> Draft {
         match (&*name, start) {
             ("tr" | "table", _) if out.text.ends_with('\t') => out.text.push('\n'),
             ("br", _) => out.text.push('\n'),
-            ("sup", _) => is_raised = start.is_some(),
             ("pre" | "textarea", _) => is_preformatted = start.is_some(),
             ("img" | "object" | "embed" | "iframe" | "select", Some(_)) => out.omitted += 1,
             ("input", Some(tag)) => out.text.push_str(&input_value(tag)),
@@ -79,7 +75,7 @@ pub(crate) fn extract(html: &str, reading: Reading) -> Draft {
         }
     }
     // An element that is never closed has taken the rest of the page with it.
-    out.omitted += usize::from(out.is_current() && skipped.is_some());
+    out.omitted += usize::from(skipped.is_some());
     out
 }
 
@@ -107,7 +103,7 @@ fn without_empty(html: &str) -> Cow<'_, str> {
 pub(crate) fn hides_letters(value: &str) -> bool {
     let is_letter = |(at, _)| {
         let length = value[at..].bytes().take(12).position(|byte| byte == b';');
-        let text = length.map(|length| extract(&value[at..=at + length], Reading::First).text);
+        let text = length.map(|length| extract(&value[at..=at + length]).text);
         text.is_some_and(|text| text.starts_with(char::is_alphanumeric))
     };
     let start = value.trim_start();

@@ -11,7 +11,6 @@ use super::font::{self, Font};
 use super::layout::Layout;
 use super::rulings::Rulings;
 use super::{DAMAGED, streams};
-use crate::Reading;
 use crate::draft::Draft;
 use crate::error::{Budget, DocumentError, MAX_DEPTH};
 
@@ -20,7 +19,6 @@ pub(super) type Matrix = [f64; 6];
 
 pub(super) struct Interpreter<'a> {
     pub(super) budget: Budget,
-    reading: Reading,
     layout: Layout,
     rulings: Rulings,
     pub(super) images: usize,
@@ -46,15 +44,15 @@ pub(super) struct State {
 }
 
 impl<'a> Interpreter<'a> {
-    pub(super) fn new(budget: Budget, reading: Reading) -> Self {
+    pub(super) fn new(budget: Budget) -> Self {
         let (rulings, images, image_area, fonts) = Default::default();
-        let layout = Layout::new(reading);
-        Interpreter { budget, reading, layout, rulings, images, image_area, fonts }
+        let layout = Layout::default();
+        Interpreter { budget, layout, rulings, images, image_area, fonts }
     }
 
     /// The text of the page whose content was run.
     pub(super) fn finish_page(&mut self) -> Result<Draft, DocumentError> {
-        let layout = std::mem::replace(&mut self.layout, Layout::new(self.reading));
+        let layout = std::mem::take(&mut self.layout);
         layout.into_text(&std::mem::take(&mut self.rulings), &mut self.budget)
     }
 
@@ -98,7 +96,7 @@ impl<'a> Interpreter<'a> {
         if let Some(font) = self.fonts.get(dict.data()) {
             return Ok(Rc::clone(font));
         }
-        let font = Rc::new(Font::read(dict, self.reading, &mut self.budget)?);
+        let font = Rc::new(Font::read(dict, &mut self.budget)?);
         self.fonts.insert(dict.data(), Rc::clone(&font));
         Ok(font)
     }

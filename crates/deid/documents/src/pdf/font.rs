@@ -8,7 +8,6 @@ use hayro_syntax::object::{Array, Dict, Name, Object, Stream};
 use pdf_encoding::{ForwardMap, MACROMAN, STANDARD, SYMBOL, WINANSI, ZDINGBAT};
 
 use super::streams;
-use crate::Reading;
 use crate::error::{Budget, DocumentError};
 use crate::symbols::SymbolFont;
 
@@ -33,11 +32,7 @@ enum Codes {
 }
 
 impl Font {
-    pub(super) fn read(
-        dict: &Dict<'_>,
-        reading: Reading,
-        budget: &mut Budget,
-    ) -> Result<Font, DocumentError> {
+    pub(super) fn read(dict: &Dict<'_>, budget: &mut Budget) -> Result<Font, DocumentError> {
         let map = dict.get::<Stream<'_>>("ToUnicode").map(|map| streams::decode(&map, budget));
         let to_unicode = map.transpose()?.and_then(|map| CMap::parse(&map, |_| None));
         let descendant = array(dict, "DescendantFonts").iter::<Dict<'_>>().next();
@@ -53,7 +48,6 @@ impl Font {
         budget.spend(4096)?;
         let unit = array(dict, "FontMatrix").iter::<f64>().next().unwrap_or(0.001);
         let symbols = SymbolFont::named(&name(dict, "BaseFont"));
-        let symbols = symbols.filter(|_| reading == Reading::Current);
         Ok(Font { codes, to_unicode, symbols, widths, default_width, unit })
     }
 

@@ -10,12 +10,12 @@ use super::columns::in_reading_order;
 use super::content::Matrix;
 use super::rows::{self, Cell, Row};
 use super::rulings::Rulings;
+use crate::DocumentError;
 use crate::draft::{Draft, Style};
 use crate::error::Budget;
-use crate::{DocumentError, Reading};
 
+#[derive(Default)]
 pub(super) struct Layout {
-    reading: Reading,
     /// Single glyphs, until the lines that may strike them out are known.
     glyphs: Vec<Fragment>,
     fragments: Vec<Fragment>,
@@ -35,10 +35,6 @@ pub(super) struct Fragment {
 }
 
 impl Layout {
-    pub(super) fn new(reading: Reading) -> Layout {
-        Layout { reading, glyphs: Vec::new(), fragments: Vec::new() }
-    }
-
     pub(super) fn add(&mut self, text: &str, at: Matrix, width: f64) -> Result<(), DocumentError> {
         let [a, b, _, _, x, y] = at;
         // Unlike `hypot`, `sqrt` gives the same bits on every machine.
@@ -51,9 +47,6 @@ impl Layout {
         let direction = ((-4.0 * a / size).round() as i8, (4.0 * b / size).round() as i8);
         let glyph =
             Fragment { text: text.to_owned(), direction, start, end, baseline, size, order: 0 };
-        if self.reading == Reading::First {
-            return self.add_fragment(glyph);
-        }
         if self.glyphs.len() == MAX_FRAGMENTS {
             return Err(TOO_MANY);
         }
@@ -87,7 +80,7 @@ impl Layout {
         rulings: &Rulings,
         budget: &mut Budget,
     ) -> Result<Draft, DocumentError> {
-        let mut out = Draft::new(self.reading);
+        let mut out = Draft::default();
         budget.spend(self.glyphs.len() * rulings.count() / COMPARISONS_PER_BYTE)?;
         out.omitted = self.strike_out(rulings);
         for glyph in std::mem::take(&mut self.glyphs) {
@@ -95,16 +88,11 @@ impl Layout {
         }
         let margin = self.fragments.iter().map(|fragment| fragment.end).fold(0.0, f64::max);
         let lines = lines(&mut self.fragments);
-        let rows = if out.is_current() {
-            check_overlaps(&lines)?;
-            let lines = in_reading_order(lines, rulings);
-            let columns = cell_starts(&lines);
-            let lines = lines.iter().map(|line| row(line, Some((rulings, &columns))));
-            rows::join(lines.collect(), rulings)
-        } else {
-            lines.iter().map(|line| row(line, None)).collect()
-        };
-        for row in rows {
+        check_overlaps(&lines)?;
+        let lines = in_reading_order(lines, rulings);
+        let columns = cell_starts(&lines);
+        let rows = lines.iter().map(|line| row(line, rulings, &columns));
+        for row in rows::join(rows.collect(), rulings) {
             let cells: Vec<&str> = row.cells.iter().map(|cell| &*cell.text).collect();
             let (text, last) = (cells.join("\t"), &row.cells[cells.len() - 1]);
             // Chinese prose wraps anywhere, even inside a name or a number.
@@ -112,7 +100,7 @@ impl Layout {
                 && last.end - row.cells[0].start > 25.0 * row.size
                 && text.contains(['，', '。'])
                 && text.ends_with(char::is_alphanumeric)
-                && (cells.len() == 1 || !out.is_current());
+                && cells.len() == 1;
             for c in text.chars() {
                 match c {
                     // Fonts map ligatures, and some ideographs, to lookalike characters.
@@ -191,11 +179,10 @@ fn cell_starts(lines: &[&[Fragment]]) -> Vec<f64> {
     starts
 }
 
-/// Cuts a line into cells at wide gaps, and at the borders and columns of `grid`. The first reading
-/// has no grid.
-fn row(line: &[Fragment], grid: Option<(&Rulings, &[f64])>) -> Row {
-    let (first, reading) = (&line[0], Reading::new(grid.is_some()));
-    let (mut cells, mut out) = (Vec::new(), Draft::new(reading));
+/// Cuts a line into cells at wide gaps, and at borders and columns.
+fn row(line: &[Fragment], rulings: &Rulings, columns: &[f64]) -> Row {
+    let first = &line[0];
+    let (mut cells, mut out) = (Vec::new(), Draft::default());
     let (mut start, mut last, mut base) = (first, first, first);
     let cell = |text: String, start: &Fragment, last: &Fragment| Cell {
         text,
@@ -212,25 +199,23 @@ fn row(line: &[Fragment], grid: Option<(&Rulings, &[f64])>) -> Row {
         }
         let gap = (next.start - last.end) / next.size;
         let is_chinese = last.text.ends_with(is_han) && next.text.starts_with(is_han);
-        let begins_cell =
-            grid.map_or(gap > WIDE, |(rulings, columns)| divides(last, next, rulings, columns));
+        let begins_cell = divides(last, next, rulings, columns);
         let is_raised = !begins_cell
             && next.baseline - base.baseline > base.size * 0.2
             && next.size < base.size;
         if begins_cell {
-            let text = std::mem::replace(&mut out, Draft::new(reading)).text;
+            let text = std::mem::take(&mut out).text;
             cells.push(cell(text.trim_end_matches(' ').to_owned(), start, last));
             start = next;
-        } else if is_raised {
-            out.power_of_ten(&next.text);
-        } else if (gap < -1.0 || gap > if is_chinese { 0.45 } else { SPACE })
+        } else if !is_raised
+            && (gap < -1.0 || gap > if is_chinese { 0.45 } else { SPACE })
             && !out.text.ends_with(' ')
         {
             out.text.push(' ');
         }
         out.write(&next.text, Style { is_raised, ..Style::default() });
         last = next;
-        if !is_raised || grid.is_none() {
+        if !is_raised {
             base = next;
         }
     }

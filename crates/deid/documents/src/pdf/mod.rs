@@ -21,18 +21,17 @@ use hayro_syntax::object::{Array, Dict, Stream};
 use hayro_syntax::{LoadPdfError, Pdf};
 
 use self::content::{Interpreter, State};
-use crate::Reading;
 use crate::draft::Draft;
 use crate::error::{Budget, DocumentError};
 
-pub(crate) fn extract(bytes: &[u8], reading: Reading) -> Result<Draft, DocumentError> {
+pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
     let mut budget = Budget::new("PDF");
     streams::check(bytes, &mut budget)?;
     let pdf = Pdf::new(bytes.to_vec()).map_err(|error| match error {
         LoadPdfError::Decryption(_) => DocumentError::Encrypted,
         LoadPdfError::Invalid => DAMAGED,
     })?;
-    let (mut reader, mut out) = (Interpreter::new(budget, reading), Draft::new(reading));
+    let (mut reader, mut out) = (Interpreter::new(budget), Draft::default());
     let mut has_text = false;
     for page in pdf.pages().iter() {
         let parts: Vec<Stream<'_>> = match page.raw().get::<Array<'_>>("Contents") {

@@ -2,7 +2,7 @@
 
 use std::io::{Cursor, Write};
 
-use medveil_documents::{Container, DocumentError, Reading, embedded_text};
+use medveil_documents::{Container, DocumentError, embedded_text};
 
 use super::read;
 
@@ -99,8 +99,6 @@ fn symbols_struck_words_and_raised_digits_keep_their_meaning() {
         let read = container.extract(file, &|_| None).unwrap();
         assert_eq!((&*read.text, read.omitted), ("25 μg, taken ☑ 7.4^12\n", 1), "{container:?}");
     }
-    let first = Container::Docx.read(&word, &|_| None, Reading::First).unwrap();
-    assert_eq!(first.text, "25 mg, not taken \u{fffd} 7.412\n");
 }
 
 #[test]

@@ -53,10 +53,6 @@ pub struct Program {
     pub(super) effects: Vec<RuleEffect>,
     unmatched: Policy,
     pub(super) unknown: Policy,
-    /// Whether states tell the content of their elements.
-    pub(crate) judges_content: bool,
-    /// Whether that includes extensions.
-    pub(crate) judges_extensions: bool,
 }
 
 #[derive(Debug)]
@@ -76,8 +72,6 @@ impl Program {
             effects: rules.iter().map(|(_, effect)| *effect).collect(),
             unmatched,
             unknown,
-            judges_content: false,
-            judges_extensions: false,
         };
         for (rule, (path, _)) in (0..).zip(rules) {
             for steps in &path.alternatives {

@@ -10,8 +10,8 @@ use crate::screen::KeptValue;
 use crate::versions::is_of_other_version;
 
 impl<'a> Walker<'a> {
-    pub(crate) fn with_review(self, review: Option<&'a mut Review>) -> Self {
-        Walker { review, ..self }
+    pub(crate) fn with_review(self, review: &'a mut Review) -> Self {
+        Walker { review: Some(review), ..self }
     }
 
     /// Notes a member of the current resource, so that its row needs no second reading.

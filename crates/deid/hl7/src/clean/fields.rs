@@ -89,7 +89,7 @@ impl Walk<'_, '_> {
                 if number == 2 {
                     segment.value_type = at..end;
                 }
-                if self.output_offset(end) == first && self.executor.fills_required {
+                if self.output_offset(end) == first {
                     self.fill_if_required(name, number);
                 }
                 if self.misplaced > 0 {
@@ -131,9 +131,7 @@ impl Walk<'_, '_> {
 
         if self.executor.recoder.is_some()
             && (recode::repeats_attribute(name, number, kind)
-                || is_result
-                    && self.executor.protects_answers
-                    && recode::answers_demographic(self.message, segment.line))
+                || is_result && recode::answers_demographic(self.message, segment.line))
         {
             self.copy(field.end);
             let typed = kind.and_then(|kind| rules.value(value_type)?.for_kind(kind));

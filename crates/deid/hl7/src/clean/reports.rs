@@ -80,9 +80,6 @@ impl Walk<'_, '_> {
 
     /// The index of the line that begins at an offset. It makes that line's report the current one.
     fn find_line(&mut self, at: usize) -> Option<usize> {
-        if !self.executor.joins_lines {
-            return None;
-        }
         if !self.report.extent.contains(&at) {
             self.report = self.report_around(at)?;
         }

@@ -98,12 +98,6 @@ fn a_rule_for_the_field_overrides_the_content() {
 }
 
 #[test]
-fn an_earlier_built_in_plan_releases_no_more_than_it_did() {
-    let observations = ["ST|1^Q||Negative", "NM|1^Q||73320418"];
-    assert_eq!(released(&built_in("hipaa-safe-harbor@2"), &observations), ["", ""]);
-}
-
-#[test]
 fn dates_that_can_be_looked_up_do_not_reveal_the_shift() {
     let message = "MSH|^~\\&|||||||VXU^V04|7|P|2.5\rPID|1||3150\r\
         RXA|0|1|20240105||||||||||||L7|20250630\rOBX|1|TS|29768-9^VIS^LN||20210806\r";

@@ -20,13 +20,14 @@ fn left(plan: &medveil_deid_core::plan::Plan, segment: &str) -> String {
 fn a_rule_is_for_its_field_component_or_subcomponent() {
     let pid = "PID|1||9^^^H^MR||DOE&van^JANE^Q||19800102|F";
     for (rule, expected) in [
-        ("PID-5", "PID|1||9^^^H^MR||||19800102|F"),
+        // A required field gets the null value.
+        ("PID-5", "PID|1||9^^^H^MR||\"\"||19800102|F"),
         ("PID-5.2", "PID|1||9^^^H^MR||DOE&van^^Q||19800102|F"),
         ("PID-5.3", "PID|1||9^^^H^MR||DOE&van^JANE||19800102|F"),
         ("PID-5.1.2", "PID|1||9^^^H^MR||DOE^JANE^Q||19800102|F"),
         ("PID-3.4", "PID|1||9^^^^MR||DOE&van^JANE^Q||19800102|F"),
         // The number of the segment reveals nothing about a person.
-        ("PID", "PID|1|||||||"),
+        ("PID", "PID|1||\"\"||\"\"|||"),
     ] {
         let plan = plan(KEEP, &[(&format!("hl7 = \"{rule}\""), "\"redact\"")]);
         assert_eq!(left(&plan, pid), expected, "{rule}");
@@ -54,7 +55,13 @@ fn what_no_rule_names_and_nobody_knows_is_dropped() {
     let plan = plan("", &[("hl7 = \"PID-8\"", "\"keep\""), ("hl7 = \"ZPI-2\"", "\"keep\"")]);
     let input = message("PID|1||9||DOE^JANE||1980|F^Female^X\rZPI|a|b|c^d\rZZZ|x|y\rXYZ|1");
     let out = text(&plan, &input);
-    assert_eq!(out, "MSH|^~\\&|||||||ADT^A01||P|2.5\rPID|1|||||||F^Female^X\rZPI||b|\r");
+    // Required fields get constants.
+    let expected = [
+        r#"MSH|^~\&|||||19000101000000||ADT^A01|""|P|2.5"#,
+        r#"PID|1||""||""|||F^Female^X"#,
+        "ZPI||b|",
+    ];
+    assert_eq!(out, expected.join("\r") + "\r");
 }
 
 #[test]
@@ -173,7 +180,7 @@ fn identifiers_where_none_belong_go_with_what_stands_beside_them() {
     for (before, after) in [
         // A physician in the place of a reason.
         ("PV2|||444-44-4444^HIPPOCRATES^L~J18^Pneumonia^I10", "PV2|||~J18^Pneumonia^I10"),
-        ("AL1|1||^Penicillin, call 13800138000", "AL1|1||"),
+        ("AL1|1||^Penicillin, call 13800138000", "AL1|1||\"\""),
     ] {
         assert_eq!(left(&plan, before), after);
     }
@@ -224,11 +231,8 @@ fn a_birthplace_in_free_text_is_not_kept_as_a_town() {
     let places = ("kind = \"geography\"", "\"keep\"");
     let addresses = ("kind = \"address\"", "\"redact\"");
     let by_place = ("hl7 = \"PID-23\"", "\"keep\"");
-    let rules_5 = ("column = \"*\"", "{ infer = { content = \"keep\", rules = 5 } }");
-    let rules_6 = ("column = \"*\"", "{ infer = { content = \"keep\", rules = 6 } }");
 
-    let released = left(&plan("", &[places, addresses, rules_6]), &patient);
+    let released = left(&plan("", &[places, addresses]), &patient);
     assert!(released.contains("Salem") && !released.contains("Elm"), "{released}");
-    assert!(left(&plan("", &[by_place, places, addresses, rules_6]), &patient).contains("Elm"));
-    assert!(left(&plan("", &[places, addresses, rules_5]), &patient).contains("Elm"));
+    assert!(left(&plan("", &[by_place, places, addresses]), &patient).contains("Elm"));
 }

@@ -19,14 +19,12 @@ impl Cleaner<'_> {
     pub(super) fn guess(
         &self,
         text: &str,
-        tokens: &[Token],
-        context: Option<&Context<'_>>,
+        context: &Context<'_>,
         found: &mut Vec<Finding>,
         terms: &mut Vec<Finding>,
     ) -> Vec<Finding> {
+        let tokens = &context.tokens[..];
         let opinion = self.language.map(|model| model.read(text));
-        let is_vocabulary =
-            |guess: &Finding| context.is_some_and(|context| context.is_vocabulary(guess));
         let has_capitals = tokens.iter().any(|token| {
             token.sort == Sort::Word && token.end > token.start + 1 && token.first.is_uppercase()
         });
@@ -34,10 +32,7 @@ impl Cleaner<'_> {
             |kind| matches!(kind, Kind::PersonName | Kind::Geography | Kind::Institution);
         let patterns =
             found.iter().filter(|found| found.layer() == Layer::Pattern && !is_named(found.kind));
-        let mut patterns: Vec<Finding> = patterns.copied().collect();
-        if context.is_some() {
-            patterns = merged(patterns);
-        }
+        let patterns = merged(patterns.copied().collect());
         let mut names = BTreeSet::new();
         let meant =
             opinion.as_ref().map_or_else(Vec::new, |opinion| opinion.findings(self.caution));
@@ -50,7 +45,7 @@ impl Cleaner<'_> {
             // The model takes 桥本 for a man even in the name of his disease. Only a title tells.
             let is_titled = is_somebody && begins_with_title(&text[end..]);
             if !is_titled
-                && (is_protected(text, tokens, first, name, end) || is_vocabulary(finding))
+                && (is_protected(text, tokens, first, name, end) || context.is_vocabulary(finding))
             {
                 terms.push(Finding { reason: Reason::MedicalTerm, ..*finding });
                 return false;
@@ -63,17 +58,7 @@ impl Cleaner<'_> {
         });
         let meant: Vec<Finding> = meant.collect();
         let against_staying = (i16::from(self.caution) - NEUTRAL) * STEP;
-        let guesses = match context {
-            Some(context) => model::guesses_near_candidates(
-                text,
-                context,
-                &patterns,
-                self.model,
-                against_staying,
-            ),
-            None => model::guesses(text, tokens, self.model, against_staying),
-        };
-        for guess in guesses {
+        for guess in model::guesses(text, context, &patterns, self.model, against_staying) {
             for (first, mut behind) in apart(&guess, tokens, &patterns) {
                 // `Ann felt` is no full name.
                 while guess.kind == Kind::PersonName
@@ -83,7 +68,7 @@ impl Cleaner<'_> {
                 {
                     behind -= 1;
                 }
-                if let Some(context) = context.filter(|_| guess.kind == Kind::Address) {
+                if guess.kind == Kind::Address {
                     behind = context.end_of_place(first..behind);
                 }
                 let pieces = &tokens[first..behind];
@@ -91,9 +76,9 @@ impl Cleaner<'_> {
                 let (piece, piece_end) = (&text[start..end], end);
                 let reason = Reason::Guess { lead: guess.lead };
                 let term = Finding { kind: guess.kind, start, end, reason };
-                let uses_short_list = context.is_none() || piece.contains(is_han);
-                if uses_short_list && is_protected(text, tokens, first, piece, end)
-                    || is_vocabulary(&term)
+                // English words have the longer lists of the context.
+                if piece.contains(is_han) && is_protected(text, tokens, first, piece, end)
+                    || context.is_vocabulary(&term)
                 {
                     terms.push(Finding { reason: Reason::MedicalTerm, ..term });
                     continue;

@@ -6,9 +6,16 @@ use std::collections::HashMap;
 use foldhash::fast::RandomState;
 use medveil_identifiers::kind_set::KindSet;
 
-/// Everything besides the text on which the built-in model's findings depend: the caution, the
-/// kinds that are kept, the demographics that are not, and the optional rules.
-pub(super) type Setting = (u8, [KindSet; 2], [bool; 4]);
+use super::Scope;
+
+/// Everything besides the text on which the built-in model's findings depend.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Setting {
+    pub(super) caution: u8,
+    pub(super) kept: KindSet,
+    pub(super) demographics: KindSet,
+    pub(super) scope: Scope,
+}
 
 /// Together these bound the memory to about two megabytes a thread.
 const MAX_TEXTS: usize = 14_000;

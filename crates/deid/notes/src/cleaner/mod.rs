@@ -4,7 +4,6 @@ mod guesses;
 mod harmless;
 
 use std::borrow::Cow;
-use std::cell::LazyCell;
 use std::ops::Range;
 
 use medveil_identifiers::kind::Kind;
@@ -21,7 +20,7 @@ use crate::known::Known;
 use crate::language::{EnglishModel, LanguageModel};
 use crate::plain::Plain;
 use crate::squeezed::Squeezed;
-use crate::token::{Sort, Token, tokens};
+use crate::token::Sort;
 use crate::{Model, Reason, StandIns, demographics, facts, informal, lexicon, markup, shorthand};
 
 /// Finds and replaces what identifies people in texts.
@@ -32,12 +31,22 @@ pub struct Cleaner<'a> {
     english: Option<&'a EnglishModel>,
     caution: u8,
     kept: KindSet,
-    is_corrected: bool,
-    finds_informal_forms: bool,
-    finds_coordinates: bool,
-    finds_garbled_lines: bool,
-    keeps_facts: bool,
+    scope: Scope,
     demographics: KindSet,
+}
+
+/// What a [`Cleaner`] reads. Each scope adds rules to the one before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Scope {
+    /// A value without surroundings, such as a cell, a file name or the description of an image.
+    Value,
+    /// Running text and its layout: cells with their headings, signatures, beds, file paths and
+    /// wrapped lines. Measurements and the stock phrases of medicine are recognised, and stay.
+    Passage,
+    /// A note for release. Adds ward shorthand, short and lunar dates, festivals, villages,
+    /// coordinates and garbled lines, and reads through traditional characters and the spaces of
+    /// OCR. Doses, scores, thresholds and exposures stay, and past ages become bands.
+    Note,
 }
 
 /// A text with all that is known of its people.
@@ -61,12 +70,19 @@ impl Default for Cleaner<'_> {
     }
 }
 
+impl Cleaner<'static> {
+    /// The default cleaner for another scope than whole notes.
+    pub fn of(scope: Scope) -> Self {
+        Cleaner { scope, ..Cleaner::default() }
+    }
+}
+
 impl<'a> Cleaner<'a> {
     /// The caution that plans have unless they say otherwise.
     pub const CAUTION: u8 = 10;
 
-    /// A cleaner that takes doubtful words out the more readily, the higher `caution` is: from 0 to
-    /// 100.
+    /// A cleaner of [notes](Scope::Note). It takes doubtful words out the more readily, the higher
+    /// `caution` is: from 0 to 100.
     pub fn new(model: &'a Model, caution: u8) -> Self {
         Cleaner {
             model,
@@ -74,11 +90,7 @@ impl<'a> Cleaner<'a> {
             english: None,
             caution: caution.min(100),
             kept: KindSet::EMPTY,
-            is_corrected: false,
-            finds_informal_forms: false,
-            finds_coordinates: false,
-            finds_garbled_lines: false,
-            keeps_facts: false,
+            scope: Scope::Note,
             demographics: KindSet::EMPTY,
         }
     }
@@ -93,40 +105,7 @@ impl<'a> Cleaner<'a> {
         Cleaner { english, ..self }
     }
 
-    /// Adds the corrections of rules 4: cells with their headings, signatures, beds and wrapped
-    /// lines are read, and more medicine stays. Released plans must do without them.
-    #[must_use]
-    pub fn with_corrections(self, is_corrected: bool) -> Self {
-        Cleaner { is_corrected, ..self }
-    }
-
-    /// Adds the rules for short and lunar dates, festivals, villages and the short names of
-    /// organisations, and reads through traditional characters and the spaces of OCR.
-    #[must_use]
-    pub fn with_informal_forms(self, finds_informal_forms: bool) -> Self {
-        Cleaner { finds_informal_forms, ..self }
-    }
-
-    /// Finds geographic coordinates too, as addresses.
-    #[must_use]
-    pub fn with_coordinates(self, finds_coordinates: bool) -> Self {
-        Cleaner { finds_coordinates, ..self }
-    }
-
-    /// Finds lines of Chinese that was decoded in the wrong character set too, as free text.
-    #[must_use]
-    pub fn with_garbled_lines(self, finds_garbled_lines: bool) -> Self {
-        Cleaner { finds_garbled_lines, ..self }
-    }
-
-    /// Keeps doses, scores, thresholds and exposures, and writes past ages as bands. With informal
-    /// forms, it also reads the shorthand of ward notes.
-    #[must_use]
-    pub fn with_clinical_facts(self, keeps_facts: bool) -> Self {
-        Cleaner { keeps_facts, ..self }
-    }
-
-    /// Finds these [demographics](crate::DEMOGRAPHICS) too.
+    /// Finds these [demographics](crate::DEMOGRAPHICS) in a note too.
     #[must_use]
     pub fn with_demographics(self, demographics: KindSet) -> Self {
         Cleaner { demographics, ..self }
@@ -145,7 +124,7 @@ impl<'a> Cleaner<'a> {
     /// As [`find`](Self::find). `terms` is empty, and gets the guesses that stay as medical terms.
     fn decide(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
         let mut found = self.built_in(text, known, terms);
-        if self.finds_garbled_lines {
+        if self.scope == Scope::Note {
             found.extend(crate::garbled::find(text));
             found = merged(found);
         }
@@ -154,7 +133,7 @@ impl<'a> Cleaner<'a> {
             return found;
         }
         if let Some(model) = self.english {
-            let context = Context::new(text).with_corrections(self.is_corrected);
+            let context = Context::new(text, self.scope);
             found.extend(model.find(text, self.caution).into_iter().filter(|finding| {
                 let word = text[finding.start..finding.end].to_lowercase();
                 match finding.kind {
@@ -177,7 +156,7 @@ impl<'a> Cleaner<'a> {
     /// The findings without the English model and the rules of the site.
     fn built_in(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
         let plain =
-            if self.finds_informal_forms { Plain::normalised(text) } else { Plain::of(text) };
+            if self.scope == Scope::Note { Plain::normalised(text) } else { Plain::of(text) };
         let Some(plain) = plain else { return self.in_plain(text, known, terms) };
         let mut found = self.in_plain(&plain.text, known, terms);
         for finding in found.iter_mut().chain(terms) {
@@ -196,15 +175,13 @@ impl<'a> Cleaner<'a> {
         let is_repeatable = known.is_empty()
             && text.len() <= harmless::MAX_BYTES
             && self.language.is_none()
-            && self.has_rules()
             && std::ptr::eq(self.model, Model::built_in());
-        let rules = [
-            self.is_corrected,
-            self.finds_informal_forms,
-            self.finds_coordinates,
-            self.keeps_facts,
-        ];
-        let setting = (self.caution, [self.kept, self.demographics], rules);
+        let setting = harmless::Setting {
+            caution: self.caution,
+            kept: self.kept,
+            demographics: self.demographics,
+            scope: self.scope,
+        };
         let earlier_terms = terms.len();
         if is_repeatable && harmless::contains(text, setting) {
             return Vec::new();
@@ -225,13 +202,10 @@ impl<'a> Cleaner<'a> {
     ) -> Vec<Finding> {
         let mut found = Vec::with_capacity(16);
         found.extend(&known);
-        let context =
-            self.has_rules().then(|| Context::new(text).with_corrections(self.is_corrected));
-        let context = context.as_ref();
-        let tokens = context.map_or_else(|| tokens(text).into(), |it| Cow::from(&it.tokens));
+        let context = Context::new(text, self.scope);
         let (names, others): (Vec<_>, Vec<_>) = find_spans(text)
             .filter(|span| span.kind != Kind::Geography)
-            .filter(|span| context.is_none_or(|context| !context.is_false_telephone(span)))
+            .filter(|span| !context.is_false_telephone(span))
             .partition(|span| span.kind == Kind::PersonName);
         let of = |span: &Span, start| Finding {
             kind: span.kind,
@@ -243,26 +217,24 @@ impl<'a> Cleaner<'a> {
             Kind::Phone => of(span, with_country(text, span.start)),
             _ => of(span, span.start),
         }));
-        if let Some(context) = context {
-            // A pattern knows the kind better, and the time of day that belongs to a date.
-            let is_new = |new: &Finding| {
-                let at = others.partition_point(|span| span.end < new.end);
-                others.get(at).is_none_or(|span| span.start > new.start)
-            };
-            found.extend(context.findings().into_iter().filter(is_new));
-            found.retain(|finding| !context.is_clinical_number(finding));
-        }
-        let meant = self.guess(text, &tokens, context, &mut found, terms);
+        // A pattern knows the kind better, and the time of day that belongs to a date.
+        let is_new = |new: &Finding| {
+            let at = others.partition_point(|span| span.end < new.end);
+            others.get(at).is_none_or(|span| span.start > new.start)
+        };
+        found.extend(context.findings().into_iter().filter(is_new));
+        found.retain(|finding| !context.is_clinical_number(finding));
+
+        let meant = self.guess(text, &context, &mut found, terms);
         found.extend(in_name_fields(text));
-        if let Some(context) = context {
-            context.complete_places(&mut found);
-            context.complete_names(&mut found);
-            found.extend(self.across_line_breaks(context, text));
-            context.keep_cells_apart(&mut found);
-            let rests = found.iter().filter_map(|number| context.rest_of_telephone(number));
-            found.extend(rests.collect::<Vec<_>>());
-        }
-        let mut listed = context.map_or_else(Vec::new, |it| it.listed_names().collect());
+        context.complete_places(&mut found);
+        context.complete_names(&mut found);
+        found.extend(self.across_line_breaks(&context, text));
+        context.keep_cells_apart(&mut found);
+        let rests = found.iter().filter_map(|number| context.rest_of_telephone(number));
+        found.extend(rests.collect::<Vec<_>>());
+
+        let mut listed: Vec<Finding> = context.listed_names().collect();
         if !listed.is_empty() {
             let taken = merged(found.clone());
             listed.retain(|name| !touches(&taken, name.start, name.end));
@@ -275,45 +247,14 @@ impl<'a> Cleaner<'a> {
             let missed = names.iter().filter(|span| !touches(&found, span.start, span.start + 1));
             let missed = missed.filter(|span| !cuts_word(text, span.start));
             let mut missed: Vec<Finding> = missed.map(|span| of(span, span.start)).collect();
-            if let Some(context) = context {
-                missed.extend(listed);
-                missed.retain(|name| !context.is_vocabulary(name));
-            }
+            missed.extend(listed);
+            missed.retain(|name| !context.is_vocabulary(name));
             found.extend(missed);
         }
         found.extend(meant);
-        self.apply_optional_rules(text, &tokens, found, known)
-    }
 
-    /// Completes the findings by the rules that later plans added.
-    fn apply_optional_rules(
-        &self,
-        text: &str,
-        tokens: &[Token],
-        mut found: Vec<Finding>,
-        known: Vec<Finding>,
-    ) -> Vec<Finding> {
-        let outline = LazyCell::new(|| Outline::new(text, tokens));
-        if self.finds_informal_forms {
-            informal::revise(&outline, &mut found);
-        }
-        if self.finds_coordinates {
-            found.extend(crate::coordinates::find(outline.digit_runs()));
-        }
-        if !self.demographics.is_empty() {
-            demographics::add(&outline, self.demographics, &mut found);
-        }
-        if self.keeps_facts {
-            if self.finds_informal_forms {
-                shorthand::add(&outline, &mut found);
-            }
-            if self.demographics.contains(Kind::Age) {
-                let onsets = outline.numbers.iter().filter(|number| is_bare_onset(**number));
-                found.extend(onsets.map(|age| age.finding(Kind::Age)));
-            }
-            found.retain(|finding| !self.kept.contains(finding.kind));
-            found = merged(found);
-            facts::restore(text, &mut found);
+        if self.scope == Scope::Note {
+            found = self.complete_note(text, &Outline::new(text, &context.tokens), found);
             // A restored term may have covered a known name.
             found.extend(known);
         }
@@ -321,9 +262,27 @@ impl<'a> Cleaner<'a> {
         merged(found)
     }
 
-    /// Whether the rules of [`Context`] apply. Model 1 was released without them.
-    fn has_rules(&self) -> bool {
-        self.model.version() > 1
+    /// Applies the rules that only a [note](Scope::Note) gets.
+    fn complete_note(
+        &self,
+        text: &str,
+        outline: &Outline<'_>,
+        mut found: Vec<Finding>,
+    ) -> Vec<Finding> {
+        informal::revise(outline, &mut found);
+        found.extend(crate::coordinates::find(outline.digit_runs()));
+        if !self.demographics.is_empty() {
+            demographics::add(outline, self.demographics, &mut found);
+        }
+        shorthand::add(outline, &mut found);
+        if self.demographics.contains(Kind::Age) {
+            let onsets = outline.numbers.iter().filter(|number| is_bare_onset(**number));
+            found.extend(onsets.map(|age| age.finding(Kind::Age)));
+        }
+        found.retain(|finding| !self.kept.contains(finding.kind));
+        found = merged(found);
+        facts::restore(text, &mut found);
+        found
     }
 
     /// What a line break cuts in two, in Chinese text that is wrapped at a fixed width.
@@ -379,7 +338,7 @@ impl<'a> Cleaner<'a> {
         let mut decide = |text: &str| {
             let (mut found, mut own) = (self.decide(text, known, &mut terms), mentions(text));
             own.retain(|finding| !self.kept.contains(finding.kind));
-            if self.keeps_facts {
+            if self.scope == Scope::Note {
                 facts::restore(text, &mut own);
             }
             if own.is_empty() {
@@ -394,13 +353,13 @@ impl<'a> Cleaner<'a> {
         };
         terms.retain(|term| !touches(&found, term.start, term.end));
         let chinese = !text.is_ascii() && text.chars().any(is_han);
-        let bands_ages = self.keeps_facts && self.demographics.contains(Kind::Age);
+        let bands_ages = self.scope == Scope::Note && self.demographics.contains(Kind::Age);
         let ages = Ages::new(text, if bands_ages { &found } else { &[] });
         let (mut at, mut previous) = (0, Cow::Borrowed(""));
         for finding in &found {
             let (between, piece) = (&text[at..finding.start], &text[finding.start..finding.end]);
             out.push_str(between);
-            let is_date = self.has_rules() && finding.kind == Kind::EventDate;
+            let is_date = finding.kind == Kind::EventDate;
             let dated = is_date.then(|| with_year(&previous, between, piece)).flatten();
             previous = dated.map_or(piece.into(), Cow::Owned);
             let start = out.len();
@@ -412,10 +371,7 @@ impl<'a> Cleaner<'a> {
             } else {
                 stand_ins.write(finding.kind, &previous, chinese, out);
             }
-            if self.has_rules()
-                && piece.bytes().any(|byte| byte < b' ')
-                && !out[start..].contains(LAYOUT)
-            {
+            if piece.bytes().any(|byte| byte < b' ') && !out[start..].contains(LAYOUT) {
                 out.extend(piece.matches(LAYOUT));
             }
             at = finding.end;
@@ -493,10 +449,13 @@ mod tests {
         for (surname, title) in
             ["李", "王", "沈", "欧阳"].iter().flat_map(|title| titles.map(|t| (title, t)))
         {
-            let text = format!(
-                "患者{surname}{title}，56岁。\n姓名：{surname}{title}\n{surname}{title}说头痛"
-            );
-            assert_eq!(pieces(&text), [*surname; 3], "{text}");
+            let text = format!("患者{surname}{title}，56岁。\n{surname}{title}说头痛");
+            assert_eq!(pieces(&text), [*surname; 2], "{text}");
+
+            // Only in a passage does the label of a name claim its whole field.
+            let field = format!("姓名：{surname}{title}");
+            let found = Cleaner::of(Scope::Value).find(&field, &[]);
+            assert_eq!(&field[found[0].start..found[0].end], *surname, "{field}");
         }
         assert_eq!(pieces("患者李女士，56岁，行李已带走。"), ["李"]);
         assert_eq!(title_at_end("张建国先生", 0, 15), Some(9..15));

@@ -111,7 +111,7 @@ impl Context<'_> {
 
     /// Cuts names and places at the ends of cells, and gives headings back.
     pub(crate) fn keep_cells_apart(&self, found: &mut Vec<Finding>) {
-        if !self.is_corrected || !self.text.contains('\t') {
+        if !self.is_passage() || !self.text.contains('\t') {
             return;
         }
         for whole in std::mem::take(found) {

@@ -3,6 +3,7 @@
 use medveil_identifiers::kind::Kind;
 
 use super::{At, Context};
+use crate::Scope;
 use crate::lexicon::{self, Sense};
 use crate::terms::{
     ANY_NAME, DEGREE, EVERYDAY, FREQUENT, FUNCTION, GIVEN, MEDICAL, PLACE, SURNAME, TITLE,
@@ -26,7 +27,7 @@ pub fn named_in_label(label: &str) -> Option<Kind> {
     {
         return None;
     }
-    let context = Context::new(label);
+    let context = Context::new(label, Scope::Value);
     if context.words().any(|at| context.names_person(at)) {
         return Some(Kind::PersonName);
     }
@@ -35,7 +36,7 @@ pub fn named_in_label(label: &str) -> Option<Kind> {
 
 /// Whether a label has only everyday English words, and no listed name or title: `Not available`.
 pub fn is_everyday_label(label: &str) -> bool {
-    let context = Context::new(label);
+    let context = Context::new(label, Scope::Value);
     let is_everyday = |at| {
         context.has(at, FUNCTION)
             || context.has(at, FREQUENT) && !context.has(at, ANY_NAME | TITLE | DEGREE)

@@ -19,7 +19,7 @@ use crate::{Finding, Layer, Reason, lexicon};
 impl Context<'_> {
     /// Whether a number that a pattern or a rule has found is a measurement.
     pub(crate) fn is_clinical_number(&self, finding: &Finding) -> bool {
-        if !self.is_corrected || finding.layer() == Layer::Record {
+        if !self.is_passage() || finding.layer() == Layer::Record {
             return false;
         }
         let span = self.span(finding);
@@ -131,7 +131,7 @@ impl Context<'_> {
                 && !self.is_capitalised(*at)
         };
         let span = tokens.start.cast_signed()..tokens.end.cast_signed();
-        let first = span.clone().skip(1).find(is_medical).filter(|_| self.is_corrected);
+        let first = span.clone().skip(1).find(is_medical).filter(|_| self.is_passage());
         let last = first.and_then(|end| (span.start..end).rfind(|at| self.sort(*at) != Sort::Mark));
         last.map_or(tokens.end, |last| last.cast_unsigned() + 1)
     }

@@ -1,4 +1,4 @@
-//! The rules of text model 2, which read a token together with its neighbours.
+//! The rules that read a token together with its neighbours.
 //!
 //! The trained model guesses names and places in running text. These rules find what has a fixed
 //! form or a label, and reject guesses that are medical or everyday language.
@@ -25,7 +25,7 @@ use medveil_identifiers::name;
 
 use crate::terms::{self, Classes};
 use crate::token::{Sort, Token, tokens};
-use crate::{Finding, Reason};
+use crate::{Finding, Reason, Scope};
 pub use cells::heading_kind;
 pub(crate) use dates::with_year;
 pub use labels::{is_everyday_label, named_in_label};
@@ -39,18 +39,19 @@ pub(crate) struct Context<'a> {
     text: &'a str,
     pub(crate) tokens: Vec<Token>,
     pub(crate) classes: Vec<Classes>,
-    /// See [`Cleaner::with_corrections`](crate::Cleaner::with_corrections).
-    pub(crate) is_corrected: bool,
+    scope: Scope,
 }
 
 impl<'a> Context<'a> {
-    pub(crate) fn new(text: &'a str) -> Self {
+    pub(crate) fn new(text: &'a str, scope: Scope) -> Self {
         let tokens = tokens(text);
-        Context { text, classes: terms::classify(text, &tokens), tokens, is_corrected: false }
+        Context { text, classes: terms::classify(text, &tokens), tokens, scope }
     }
 
-    pub(crate) fn with_corrections(self, is_corrected: bool) -> Self {
-        Context { is_corrected, ..self }
+    /// Whether the text has a layout and sentences, unlike a lone value.
+    #[inline]
+    fn is_passage(&self) -> bool {
+        self.scope >= Scope::Passage
     }
 
     /// What the rules find. The findings may overlap.
@@ -71,13 +72,13 @@ impl<'a> Context<'a> {
                 Sort::Mark => {}
             }
         }
-        if self.is_corrected && has_lines {
+        if self.is_passage() && has_lines {
             found.extend(self.across_wraps());
         }
-        if self.is_corrected && memchr::memchr(b'\t', self.text.as_bytes()).is_some() {
+        if self.is_passage() && memchr::memchr(b'\t', self.text.as_bytes()).is_some() {
             found.extend(self.cells_with_headings());
         }
-        if self.is_corrected {
+        if self.is_passage() {
             found.extend(paths::file_paths(self.text));
         }
         found
@@ -95,7 +96,7 @@ impl<'a> Context<'a> {
             add(found, self.address(at));
         }
         add(found, self.chinese_address(at));
-        if self.is_corrected {
+        if self.is_passage() {
             add(found, self.bed(at));
         }
     }
@@ -114,7 +115,7 @@ impl<'a> Context<'a> {
             add(found, self.western_name(at));
             add(found, self.organisation(at));
             add(found, self.address(at));
-            if self.is_corrected {
+            if self.is_passage() {
                 add(found, self.reference(at));
             }
         } else if self.has(at, terms::GIVEN) || (1..4).any(|by| self.has(at - by, terms::TITLE)) {
@@ -131,7 +132,7 @@ impl<'a> Context<'a> {
         if matches!(c, '岁' | '月') && self.sort(at - 1) != Sort::Digits {
             add(found, self.in_chinese_numerals(at));
         }
-        if may_be_surname && self.is_corrected {
+        if may_be_surname && self.is_passage() {
             self.signatures(at, found);
         }
     }

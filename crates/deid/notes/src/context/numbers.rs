@@ -145,7 +145,7 @@ impl Context<'_> {
             && end - start <= 9
             && self.is(span.end, &["ml", "cc", "mg", "kcal", "units", "iu", "g", "cgy"]);
         is_range
-            || self.is_corrected && self.clear_date(span.start) == Some(span.end)
+            || self.is_passage() && self.clear_date(span.start) == Some(span.end)
             || span.len() <= 2 && self.ends_code(span.end)
             || self.clear_date(span.start) == Some(span.end - 1) && self.is(span.end, &[":", "："])
     }

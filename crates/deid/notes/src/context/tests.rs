@@ -3,16 +3,16 @@ use std::sync::LazyLock;
 use proptest::prelude::*;
 
 use super::with_year;
-use crate::{Cleaner, Model, Tags};
+use crate::{Cleaner, Model, Scope, Tags};
 
 /// Checks that exactly the pieces between `<` and `>` are found.
 fn check(cases: &[&str]) {
-    check_with(Cleaner::default(), cases);
-    check_corrected(cases);
+    check_with(Cleaner::of(Scope::Value), cases);
+    check_passages(cases);
 }
 
-fn check_corrected(cases: &[&str]) {
-    check_with(Cleaner::default().with_corrections(true), cases);
+fn check_passages(cases: &[&str]) {
+    check_with(Cleaner::of(Scope::Passage), cases);
 }
 
 fn check_with(cleaner: Cleaner<'_>, cases: &[&str]) {
@@ -99,7 +99,7 @@ proptest! {
                  [年月日岁九十张伟号床：、]|医师){0,40}"
     ) {
         let mut end = 0;
-        for finding in Cleaner::default().with_corrections(true).find(&text, &[]) {
+        for finding in Cleaner::default().find(&text, &[]) {
             prop_assert!(end <= finding.start && finding.start < finding.end);
             prop_assert!(text.get(finding.start..finding.end).is_some());
             end = finding.end;
@@ -135,7 +135,7 @@ fn shorthand_hides_no_age_name_number_or_day() {
 
 #[test]
 fn a_signature_label_decides_over_the_vocabulary() {
-    check_corrected(&[
+    check_passages(&[
         "09:10 <高峰>副主任医师查房记录\n记录者：<安宁>\n助手：<方向>、<江山>",
         "上级主任医师查房，热峰已过高峰。患者签名：本人",
         "内科 <27>床，床号：<+6>，床位：<108>床。Moved to Room <412B>. Out of bed 3 times.",
@@ -144,7 +144,7 @@ fn a_signature_label_decides_over_the_vocabulary() {
 
 #[test]
 fn a_cell_has_the_kind_of_the_heading_above_or_beside_it() {
-    check_corrected(&[
+    check_passages(&[
         "Surgeon\tAccount\tService\n<Bright>\t<7731>\tUrology\n<Short>, MD\t<7790>\tUrology\n",
         "Address\t<9 The Old Forge>\tNurse\t<Day>\n",
         "主管医师\t科室\n<白云>\t心内科\n",
@@ -154,8 +154,8 @@ fn a_cell_has_the_kind_of_the_heading_above_or_beside_it() {
 
 #[test]
 fn a_wrapped_line_keeps_its_title_and_its_number() {
-    check_corrected(&["Discussed with Dr.\n<Bright>, who is at <614-555-\n0177>. No ascites."]);
-    check_corrected(&[
+    check_passages(&["Discussed with Dr.\n<Bright>, who is at <614-555-\n0177>. No ascites."]);
+    check_passages(&[
         "Tel: <020 7946>\tbring the slip\n<0318>\tby hand",
         "bring the slip\tTel: <020 7946>\n250\t<0318>",
     ]);
@@ -163,7 +163,7 @@ fn a_wrapped_line_keeps_its_title_and_its_number() {
 
 #[test]
 fn ranges_counts_scales_and_stock_phrases_stay() {
-    check_corrected(&[
+    check_passages(&[
         "Leukocytes 13100 (4500-10500). Stage pT2 N1a (1/17). Best corrected acuity is 6/18.",
         "B. Colon, sigmoid, biopsy: tubular adenoma.",
         "On discharge Rankin 2, Hunt and Hess 1.",
@@ -173,7 +173,7 @@ fn ranges_counts_scales_and_stock_phrases_stay() {
 
 #[test]
 fn file_paths_and_references_with_initials_are_found() {
-    check_corrected(&[
+    check_passages(&[
         r"Saved as <D:\Clinic Letters\quill\follow up.docx>, then printed.",
         "<file:///home/quill/letter.html>\tpage 1\nYour ref: <TQ/ENT/40/118>",
         r"See <\\nas\quill> for scans. Sodium 139, Ref 136-146. Ratio 1\2.",
@@ -182,7 +182,7 @@ fn file_paths_and_references_with_initials_are_found() {
 
 #[test]
 fn rows_of_results_are_no_addresses_or_dates() {
-    check_corrected(&[
+    check_passages(&[
         "Speckled\t1:320\tPositive\t02\nLeukocytes\t11200\tElevated\n",
         "Visual acuity\nEye\tUnaided\tPinhole\nRight\t6/12\t6/9\nLeft\t6/18\t6/6\n",
     ]);

@@ -36,12 +36,12 @@ impl Context<'_> {
             Kind::UniqueId => self.is_measurement(span) || self.is_clinical_number(guess),
             _ if span.clone().any(|at| self.sort(at) == Sort::Han) => {
                 self.is_chinese_term(guess, span.clone())
-                    || self.is_corrected && self.is_stock_phrase(guess, span)
+                    || self.is_passage() && self.is_stock_phrase(guess, span)
             }
             _ if self.is_titled(span.start) => false,
             kind => {
                 self.is_english_term(kind, span.clone())
-                    || self.is_corrected && self.is_english_finding(guess, span)
+                    || self.is_passage() && self.is_english_finding(guess, span)
             }
         }
     }

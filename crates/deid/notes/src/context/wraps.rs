@@ -4,6 +4,7 @@ use medveil_identifiers::kind::Kind;
 
 use super::{At, Context};
 use crate::Finding;
+use crate::Scope;
 use crate::terms::{NUMBER, SIGNING, TITLE};
 use crate::token::Sort;
 
@@ -18,7 +19,7 @@ impl Context<'_> {
     pub(crate) fn rest_of_telephone(&self, number: &Finding) -> Option<Finding> {
         let (before, after) = (&self.text[..number.start], &self.text[number.end..]);
         let digits = || self.text[number.start..number.end].matches(char::is_numeric).count();
-        if !self.is_corrected || number.kind != Kind::Phone || digits() >= 10 {
+        if !self.is_passage() || number.kind != Kind::Phone || digits() >= 10 {
             return None;
         }
         let row = before.bytes().rev().take(MAX_ROW).take_while(|byte| *byte != b'\n');
@@ -68,7 +69,7 @@ impl Context<'_> {
         let joined = [before, gap, &self.text[second..last]].concat();
         let seam = before.len() + gap.len();
         let place = |at: usize| if at < seam { first + at } else { second + at - seam };
-        let mut found = Context::new(&joined).findings();
+        let mut found = Context::new(&joined, Scope::Value).findings();
         found.retain(|cut| cut.start <= seam && seam < cut.end && cut.kind != Kind::EventDate);
         let moved = |cut: Finding| Finding { start: place(cut.start), end: place(cut.end), ..cut };
         Some(found.into_iter().map(moved).collect())

@@ -12,8 +12,7 @@ impl StandIns for Stars {
 }
 
 fn cleaner() -> Cleaner<'static> {
-    let earlier = Cleaner::default().with_corrections(true).with_informal_forms(true);
-    earlier.with_demographics(DEMOGRAPHICS).with_clinical_facts(true)
+    Cleaner::default().with_demographics(DEMOGRAPHICS)
 }
 
 fn clean(cleaner: Cleaner<'_>, text: &str) -> String {
@@ -41,7 +40,6 @@ fn past_ages_and_those_of_relatives_become_bands() {
         ("His 8-year-old sister is well.", "His [5-9]-year-old sister is well."),
     ] {
         assert_eq!(clean(cleaner(), text), expected);
-        assert!(!clean(cleaner().with_clinical_facts(false), text).contains('['));
     }
 }
 

@@ -1,7 +1,7 @@
 use medveil_identifiers::code::calendar::Date;
 use proptest::prelude::*;
 
-use crate::{Cleaner, DEMOGRAPHICS, Days, Kind, Note, Tags, find_mentions};
+use crate::{Cleaner, DEMOGRAPHICS, Days, Kind, Note, Scope, Tags, find_mentions};
 
 const RECORD: [(Kind, &str); 7] = [
     (Kind::PersonName, "吕凤兰"),
@@ -12,10 +12,6 @@ const RECORD: [(Kind, &str); 7] = [
     (Kind::Occupation, "裱画匠"),
     (Kind::BirthDate, "1951-03-09"),
 ];
-
-fn cleaner() -> Cleaner<'static> {
-    Cleaner::default().with_corrections(true).with_informal_forms(true)
-}
 
 /// The text with its findings in braces.
 fn marked(cleaner: Cleaner<'_>, record: &[(Kind, &str)], text: &str) -> String {
@@ -49,7 +45,7 @@ fn short_dates_festivals_and_lunar_days_are_dates() {
         "{腊月廿三}起咳嗽，{农历八月十五}加重，{清明}前后好转，{上月12号}停药。",
         "Worse since {Labor Day}, and fell on the {14th} at home.",
     ];
-    assert_finds(cleaner(), &[], &texts);
+    assert_finds(Cleaner::default(), &[], &texts);
 }
 
 #[test]
@@ -61,16 +57,15 @@ fn doses_scores_stages_and_ranges_survive_even_near_a_known_date() {
         "连服6-10日，头孢曲松6.5静滴，牙关紧闭。",
         "Pain 6/10, Christmas disease, stable at Week 12, transferred to ICU.",
     ];
-    assert_finds(cleaner(), &RECORD, &texts);
+    assert_finds(Cleaner::default(), &RECORD, &texts);
 }
 
 #[test]
 fn a_doubtful_number_is_a_date_only_near_the_patients_dates() {
-    assert_finds(
-        cleaner(),
-        &RECORD,
-        &["最后一次发作{6.23}。", "最后一次发作11.23。", "{0622}晨抽血。"],
-    );
+    let texts = ["最后一次发作{6.23}。", "最后一次发作11.23。", "{0622}晨抽血。"];
+    assert_finds(Cleaner::of(Scope::Passage), &RECORD, &texts);
+    // In a note, the event before the number is evidence enough.
+    assert_finds(Cleaner::default(), &RECORD, &["最后一次发作{11.23}。", "{0622}晨抽血。"]);
 }
 
 #[test]
@@ -81,13 +76,13 @@ fn targets_and_limits_survive_where_periods_are_dates() {
         "咳嗽{6.18}-{6.25}。",
         "目标{6.20}出院。",
     ];
-    assert_finds(cleaner(), &RECORD, &texts);
+    assert_finds(Cleaner::default(), &RECORD, &texts);
 }
 
 #[test]
 fn a_film_has_a_date_and_a_tablet_has_a_dose() {
     let texts = ["较{11-7}片吸收。", "与{3.5}片对比无变化。", "每次2-6片，较1.5片有效。"];
-    assert_finds(cleaner(), &[], &texts);
+    assert_finds(Cleaner::default(), &[], &texts);
 }
 
 #[test]
@@ -98,7 +93,7 @@ fn villages_and_short_names_of_organisations_are_found() {
         "He farms near {Otter Run}, after ten years with {Dollar Tree}.",
         "She works for {Target} and was seen at {Regions} last year.",
     ];
-    assert_finds(cleaner(), &[], &texts);
+    assert_finds(Cleaner::default(), &[], &texts);
 }
 
 #[test]
@@ -108,13 +103,13 @@ fn unnamed_hospitals_and_words_that_begin_like_a_surname_stay() {
         "患者曾先后服用两种药物，子宫如孕10周大小。",
         "其子{曾明}来院，护工{于建华}陪同。",
     ];
-    assert_finds(cleaner(), &[], &texts);
+    assert_finds(Cleaner::default(), &[], &texts);
 }
 
 #[test]
 fn spaces_from_ocr_and_traditional_characters_hide_nothing() {
     let texts = ["其 子 {韩 志 强} 陪 同 ， {6.18} 胸 片 正常 。", "{臘月初八}發熱。"];
-    assert_finds(cleaner(), &[], &texts);
+    assert_finds(Cleaner::default(), &[], &texts);
 }
 
 #[test]
@@ -124,14 +119,14 @@ fn the_record_is_found_in_the_forms_that_people_use() {
         "{邢轧}的同事来过，说{木花}那边冷，是{裱画匠}。",
         "{Hope} has hope, and walks along {Quarry Bend}.",
     ];
-    assert_finds(cleaner(), &RECORD, &texts);
+    assert_finds(Cleaner::default(), &RECORD, &texts);
 }
 
 #[test]
 fn a_short_surname_goes_with_its_given_name_in_either_order() {
     let texts = ["片袋写着{LV, Fenglan}。", "片袋写着{Fenglan，Lu}。", "片袋写着{LV^FENGLAN}。"];
-    assert_finds(cleaner(), &RECORD, &texts);
-    assert_finds(cleaner(), &[(Kind::PersonName, "Siew Ng")], &["片袋写着{NG, Siew}。"]);
+    assert_finds(Cleaner::default(), &RECORD, &texts);
+    assert_finds(Cleaner::default(), &[(Kind::PersonName, "Siew Ng")], &["片袋写着{NG, Siew}。"]);
 }
 
 #[test]
@@ -145,8 +140,8 @@ fn demographics_are_found_only_on_request_and_medicine_stays() {
         "Seen: Mrs. {Novak} ({64} {F}), who has a catheter (16 F).",
         "{64}{F} with male pattern baldness for 3 years.",
     ];
-    assert_finds(cleaner().with_demographics(DEMOGRAPHICS), &[], &texts);
-    assert_finds(cleaner(), &[], &["患者女性，58岁，壮族，丧偶。"]);
+    assert_finds(Cleaner::default().with_demographics(DEMOGRAPHICS), &[], &texts);
+    assert_finds(Cleaner::default(), &[], &["患者女性，58岁，壮族，丧偶。"]);
 }
 
 proptest! {
@@ -163,7 +158,7 @@ proptest! {
         value in "[吕凤兰𠮷村厂在İa1 ,-]{0,8}",
     ) {
         let record = RECORD.map(|(kind, _)| (kind, value.as_str()));
-        let marked = marked(cleaner().with_demographics(DEMOGRAPHICS), &record, &text);
+        let marked = marked(Cleaner::default().with_demographics(DEMOGRAPHICS), &record, &text);
         let is_sound = !marked.contains("{}") && !marked.contains("{{");
         prop_assert!(is_sound);
     }

@@ -5,7 +5,7 @@ use std::cell::Cell;
 use medveil_identifiers::name;
 
 use super::reading::{Edge, Reader, Reading};
-use crate::lexicon::{Sense, is_common, listed, mix};
+use crate::lexicon::{Sense, listed, mix};
 use crate::terms::{self, Classes};
 use crate::token::{Sort, Token};
 use crate::vocabulary::Vocabulary;
@@ -14,8 +14,6 @@ use crate::vocabulary::Vocabulary;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Attributes {
     all: Vec<Attribute>,
-    /// How many features a token has that is not an ideograph.
-    features: usize,
 }
 
 /// The attributes of one token.
@@ -72,22 +70,17 @@ pub(super) mod bit {
 }
 
 impl Attributes {
-    /// Of consecutive tokens of a text. Model 2 needs their `classes`; model 1 has none.
-    pub(crate) fn of(text: &str, tokens: &[Token], classes: Option<&[Classes]>) -> Attributes {
+    /// Of consecutive tokens of a text, with their `classes`.
+    pub(crate) fn of(text: &str, tokens: &[Token], classes: &[Classes]) -> Attributes {
         Attributes::knowing(text, tokens, classes, false)
     }
 
     /// Of the tokens of a lesson, where some words are not known, as in any text.
     pub(super) fn of_lesson(text: &str, tokens: &[Token]) -> Attributes {
-        Attributes::knowing(text, tokens, Some(&terms::classify(text, tokens)), true)
+        Attributes::knowing(text, tokens, &terms::classify(text, tokens), true)
     }
 
-    fn knowing(
-        text: &str,
-        tokens: &[Token],
-        classes: Option<&[Classes]>,
-        some: bool,
-    ) -> Attributes {
+    fn knowing(text: &str, tokens: &[Token], classes: &[Classes], some: bool) -> Attributes {
         let mut before = 0;
         let mut all: Vec<Attribute> = tokens
             .iter()
@@ -98,7 +91,7 @@ impl Attributes {
                     &text[token.start..],
                     *token,
                     before,
-                    classes.map(|classes| classes[at]),
+                    classes[at],
                 );
                 before = token.end;
                 attribute
@@ -106,12 +99,11 @@ impl Attributes {
             .collect();
         read_rows(tokens, some, &mut all);
         let mut at = 0;
-        // Model 2 has its own lists of English words.
+        // English words are already known by their classes.
         let mut han = tokens.iter().filter(|token| token.sort == Sort::Han);
-        let searched = match (classes, han.next()) {
-            (None, _) => 0..text.len(),
-            (Some(_), Some(first)) => first.start..han.next_back().unwrap_or(first).end,
-            (Some(_), None) => 0..0,
+        let searched = match han.next() {
+            Some(first) => first.start..han.next_back().unwrap_or(first).end,
+            None => 0..0,
         };
         for mut word in listed(&text[searched.clone()]) {
             (word.start, word.end) = (searched.start + word.start, searched.start + word.end);
@@ -135,10 +127,7 @@ impl Attributes {
                 at += 1;
             }
         }
-        Attributes {
-            all,
-            features: if classes.is_some() { OF_ANY_TOKEN + CUES } else { OF_ANY_TOKEN },
-        }
+        Attributes { all }
     }
 
     /// Whether a token is an ideograph.
@@ -227,7 +216,7 @@ impl Attributes {
                 [43, h.cues, f.shape, g.shape],
             ]);
         }
-        Features { all: hashes(&all), count: if is_han { FEATURES } else { self.features } }
+        Features { all: hashes(&all), count: if is_han { FEATURES } else { OF_ANY_TOKEN + CUES } }
     }
 }
 
@@ -301,7 +290,7 @@ const FEATURES: usize = 37;
 pub(super) const LANES: usize = FEATURES.next_multiple_of(8);
 /// How many features every token has.
 const OF_ANY_TOKEN: usize = 28;
-/// How many more features model 2 gives to other tokens than ideographs.
+/// How many more features a token has that is not an ideograph.
 const CUES: usize = 6;
 
 /// The hash of each feature: its number, and what it is about.
@@ -344,13 +333,7 @@ impl Attribute {
     }
 
     #[inline]
-    fn of(
-        piece: &str,
-        rest: &str,
-        token: Token,
-        before: usize,
-        classes: Option<Classes>,
-    ) -> Attribute {
+    fn of(piece: &str, rest: &str, token: Token, before: usize, classes: Classes) -> Attribute {
         let apart = u32::from(token.start > before);
         let (mut word, mut listed) = (HASH, 0);
         let mut shape = token.sort as u32;
@@ -415,28 +398,18 @@ impl Attribute {
                 };
                 shape |= case << 4 | u32::from(other) << 7 | u32::from(letters > 3) << 8;
                 tail = [mix(last[1], last[2]), mix(mix(last[0], last[1]), last[2])];
-                if let Some(classes) = classes {
-                    let bits = [
-                        (terms::GIVEN, bit::GIVEN),
-                        (terms::SURNAME, bit::SURNAME),
-                        (terms::NAME, bit::RARE_NAME),
-                        (terms::PLACE, bit::PLACE),
-                        (terms::TITLE, bit::TITLE),
-                        (terms::EVERYDAY, bit::COMMON),
-                        (terms::FREQUENT, bit::FREQUENT),
-                        (terms::MEDICAL, bit::MEDICINE),
-                    ];
-                    listed =
-                        bits.iter().map(|(class, bit)| u32::from(classes & class != 0) * bit).sum();
-                } else if letters > 1 {
-                    let known = [
-                        (name::is_given_name(piece), bit::GIVEN),
-                        (name::is_western_surname(piece), bit::SURNAME),
-                        (name::is_title(piece), bit::TITLE),
-                        (is_common(piece), bit::COMMON),
-                    ];
-                    listed |= known.iter().map(|(is, bit)| u32::from(*is) * bit).sum::<u32>();
-                }
+                let bits = [
+                    (terms::GIVEN, bit::GIVEN),
+                    (terms::SURNAME, bit::SURNAME),
+                    (terms::NAME, bit::RARE_NAME),
+                    (terms::PLACE, bit::PLACE),
+                    (terms::TITLE, bit::TITLE),
+                    (terms::EVERYDAY, bit::COMMON),
+                    (terms::FREQUENT, bit::FREQUENT),
+                    (terms::MEDICAL, bit::MEDICINE),
+                ];
+                listed =
+                    bits.iter().map(|(class, bit)| u32::from(classes & class != 0) * bit).sum();
             }
             Sort::Mark => {
                 word = mix(word, u32::from(token.first));
@@ -451,7 +424,7 @@ impl Attribute {
             shape: shape << 1 | apart,
             listed,
             reading: Reading::NONE,
-            cues: classes.unwrap_or(0) / terms::FUNCTION,
+            cues: classes / terms::FUNCTION,
         }
     }
 }

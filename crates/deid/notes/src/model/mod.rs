@@ -96,9 +96,9 @@ pub(crate) struct Guess {
     pub(crate) lead: i32,
 }
 
-/// The guesses of model 2. It reads only the passages that may hold an identifier, and leaves dates
-/// to the rules.
-pub(crate) fn guesses_near_candidates(
+/// The model's guesses. It reads only the passages that may hold an identifier, and leaves dates to
+/// the rules. `caution` counts against the label of words that stay.
+pub(crate) fn guesses(
     text: &str,
     context: &Context<'_>,
     patterns: &[Finding],
@@ -113,7 +113,7 @@ pub(crate) fn guesses_near_candidates(
         let (start, text) = (tokens[0].start, &text[..tokens[tokens.len() - 1].end]);
         let (from, to) = (passage.start - first, passage.end - first);
         let guess = || {
-            let attributes = Attributes::of(text, tokens, Some(classes));
+            let attributes = Attributes::of(text, tokens, classes);
             label(&attributes, &tokens[..to], from, weights, caution + VETTED)
         };
         // The classes of English words may depend on text outside the passage.
@@ -130,11 +130,6 @@ pub(crate) fn guesses_near_candidates(
         }
     }
     found
-}
-
-/// The guesses of model 1. `caution` counts against the label of words that stay.
-pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i16) -> Vec<Guess> {
-    label(&Attributes::of(text, tokens, None), tokens, 0, weights, caution)
 }
 
 /// The guesses about the tokens from an index on.
@@ -217,7 +212,8 @@ fn scores(attributes: &Attributes, tokens: Range<usize>, weights: &Model) -> Vec
 /// lessons, and a name that stays is worse than a word that goes.
 const FAVOUR: i16 = 80;
 
-/// Model 2 guesses more readily, because the word lists then reject most wrong guesses.
+/// The model guesses more readily than it has learnt to, because the word lists then reject most
+/// wrong guesses.
 const VETTED: i16 = 48;
 
 /// Tokens that are read together at most.
@@ -268,8 +264,8 @@ mod tests {
     #[test]
     fn scores_and_labels_are_the_same_with_any_vectors() {
         let (text, model) = ("患者张建国住文三路138号, seen by Ann Novak.", Model::built_in());
-        let Context { tokens, classes, .. } = Context::new(text);
-        let attributes = Attributes::of(text, &tokens, Some(&classes));
+        let Context { tokens, classes, .. } = Context::new(text, crate::Scope::Note);
+        let attributes = Attributes::of(text, &tokens, &classes);
         let plain = scores(&attributes, 0..tokens.len(), model);
         assert_eq!(dispatch!(vectors(), _ => scores(&attributes, 0..tokens.len(), model)), plain);
         assert_eq!(dispatch!(vectors(), _ => best(&plain, model, 8)), best(&plain, model, 8));

@@ -1,10 +1,8 @@
 //! Feature and transition weights, and their file format.
 //!
-//! A file begins with `MVN1` or `MVN2`, by the version of its features and rules.
-//!
-//! Then come the weights of the pairs of labels (13 by 13, little endian), and the
-//! number of features. Each feature is the distance of its hash from the one before (LEB128), a bit
-//! for each label that has a weight, and those weights, a byte each.
+//! A file begins with `MVN2`. Then come the weights of the pairs of labels (13 by 13, little
+//! endian), and the number of features. Each feature is the distance of its hash from the one
+//! before (LEB128), a bit for each label that has a weight, and those weights, a byte each.
 
 use std::collections::HashMap;
 use std::hint::{black_box, select_unpredictable};
@@ -18,7 +16,6 @@ use super::{LABELS, Scores, may_follow};
 /// The learnt weights of a model.
 #[derive(Clone)]
 pub struct Model {
-    version: u8,
     /// The least number where a label may not follow another.
     pairs: [Scores; LABELS],
     /// The same, by the second label.
@@ -65,27 +62,13 @@ impl Model {
     pub fn built_in() -> &'static Model {
         static WEIGHTS: OnceLock<Model> = OnceLock::new();
         WEIGHTS.get_or_init(|| {
-            Model::read(include_bytes!("weights-2.bin"))
+            Model::read(include_bytes!("weights.bin"))
                 .expect("a test reads the weights of the repository")
         })
-    }
-
-    /// Text model 1, which repeats the releases of Medveil 0.2.
-    pub fn first() -> &'static Model {
-        static WEIGHTS: OnceLock<Model> = OnceLock::new();
-        WEIGHTS.get_or_init(|| {
-            Model::read(include_bytes!("weights-1.bin"))
-                .expect("a test reads the weights of the repository")
-        })
-    }
-
-    /// The version of the features, word lists and rules that go with these weights.
-    pub fn version(&self) -> u8 {
-        self.version
     }
 
     /// Of pairs of labels, with room for so many features.
-    fn new(version: u8, pairs: [[i16; LABELS]; LABELS], features: usize) -> Model {
+    fn new(pairs: [[i16; LABELS]; LABELS], features: usize) -> Model {
         let pairs: [Scores; LABELS] = std::array::from_fn(|before| {
             std::array::from_fn(|label| match label < LABELS && may_follow(before, label) {
                 true => pairs[before][label],
@@ -98,7 +81,6 @@ impl Model {
         let mut rows = Vec::with_capacity(1 + features);
         rows.push([0; 16]);
         Model {
-            version,
             pairs,
             preceding,
             index: vec![(0, 0); (1 << PREFIX_BITS) / 32],
@@ -179,17 +161,16 @@ impl Model {
         }
     }
 
-    /// Reads a file that [`train`](super::train::train) gave; `None` where it is none of this
-    /// version, or damaged.
+    /// Reads a file that [`train`](super::train::train) gave; `None` if it is another file, or
+    /// damaged.
     pub fn read(bytes: &[u8]) -> Option<Model> {
-        let mut rest = bytes.strip_prefix(b"MVN")?;
-        let [version @ (b'1' | b'2')] = *take(&mut rest)? else { return None };
+        let mut rest = bytes.strip_prefix(MAGIC)?;
         let mut pairs = [[0; LABELS]; LABELS];
         for weight in pairs.iter_mut().flatten() {
             *weight = i16::from_le_bytes(*take(&mut rest)?);
         }
         let count = u32::from_le_bytes(*take(&mut rest)?) as usize;
-        let mut model = Model::new(version - b'0', pairs, count.min(rest.len()));
+        let mut model = Model::new(pairs, count.min(rest.len()));
         let mut key = 0_u32;
         for _ in 0..count {
             let (mut distance, mut shift) = (0, 0);
@@ -290,7 +271,7 @@ mod tests {
 
     #[test]
     fn the_weights_of_the_repository_are_whole_and_small() {
-        let file = include_bytes!("weights-2.bin");
+        let file = include_bytes!("weights.bin");
         assert!(Model::read(file).is_some());
         assert!(file.len() < 1_000_000, "{} bytes", file.len());
     }
