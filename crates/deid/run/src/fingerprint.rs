@@ -9,7 +9,7 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::receipt::files_root;
 use medveil_deid_core::study::Study;
-use medveil_schema::{Classifier, Index, Schema, Table};
+use medveil_schema::{Index, Schema, Table};
 use medveil_table::Written;
 use serde::Serialize;
 
@@ -50,10 +50,6 @@ struct SchemaFile<'a> {
     columns: Vec<SchemaColumn<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     model: Option<&'a Table>,
-    /// The model for rules 4, if it differs. Auditors of earlier versions skip this key, and would
-    /// refuse the newer entries in `model`.
-    #[serde(rename = "model-4", skip_serializing_if = "Option::is_none")]
-    newer_model: Option<&'a Table>,
 }
 
 #[derive(Serialize)]
@@ -64,51 +60,18 @@ struct SchemaColumn<'a> {
     common_dates: Vec<String>,
 }
 
-/// What one classifier finds in the tables.
-#[derive(Default)]
-struct InferredTables {
-    schema: Schema,
-    index: Index,
-}
-
-impl InferredTables {
-    /// `None` unless it takes the column for dates.
-    fn common_dates(&self, file: &str, name: &str) -> Option<Vec<String>> {
-        let table = self.schema.table(file)?;
-        let column = table.columns.get(table.position(name)?)?;
-        let dates = self.index.common_dates(column);
-        let mut dates: Vec<String> = dates.iter().map(|date| date.to_iso()).collect();
-        dates.sort_unstable();
-        (column.is_date() || !dates.is_empty()).then_some(dates)
-    }
-}
-
 impl Fingerprint {
-    /// The schema as text: files in source order with their formats, columns (for FHIR: paths) and
-    /// kinds. The ledger stores its digest, and the text opens that digest.
-    pub fn schema(&self) -> String {
-        self.schema_text(&InferredTables::default(), &InferredTables::default())
-    }
-
-    /// Like [`Fingerprint::schema`], with what plans with `infer` need to release single records:
-    /// each table's model, and the dates that many patients share. `inputs` are those of the
-    /// fingerprint. `patient` names the patient's column, if it is known.
+    /// The schema as text: the files in source order with their formats, columns (for FHIR: paths)
+    /// and kinds. The ledger stores its digest, and the text opens that digest.
+    ///
+    /// It has all that is needed to release single records: each table's model, and the dates that
+    /// many patients share. `inputs` are those of the fingerprint. `patient` names the patient's
+    /// column, if it is known.
     ///
     /// # Errors
     /// An input cannot be read.
-    pub fn schema_with_models(
+    pub fn schema(
         &self,
-        inputs: &[PathBuf],
-        patient: Option<&str>,
-        job: &Job<'_>,
-    ) -> Result<String, DatasetError> {
-        self.schema_with_models_up_to(Classifier::Evidence, inputs, patient, job)
-    }
-
-    /// The same without later classifiers, to reproduce the registration of an earlier version.
-    pub fn schema_with_models_up_to(
-        &self,
-        newest: Classifier,
         inputs: &[PathBuf],
         patient: Option<&str>,
         job: &Job<'_>,
@@ -117,29 +80,12 @@ impl Fingerprint {
         let tables = InputTables::new(&sources, |source| source.job(job));
         let mut columns = self.files.iter().flat_map(|file| &file.columns);
         let patient = patient.filter(|patient| columns.any(|(name, _)| same_header(name, patient)));
-        let infer = |classifier| -> Result<InferredTables, DatasetError> {
-            let schema = tables.infer(classifier, &Schema::default(), patient)?;
-            Ok(InferredTables { index: tables.index(&schema, None)?.finish(), schema })
-        };
-        let newer = match newest {
-            Classifier::Version3 => InferredTables::default(),
-            classifier => infer(classifier)?,
-        };
-        Ok(self.schema_text(&infer(Classifier::Version3)?, &newer))
-    }
+        let schema = tables.infer(&Schema::default(), patient)?;
+        let index = tables.index(&schema, None)?.finish();
 
-    fn schema_text(&self, older: &InferredTables, newer: &InferredTables) -> String {
-        let files = self.files.iter().map(|FilePrint { path, format, columns, .. }| {
-            let columns = columns.iter().map(|(name, kind)| {
-                let dates = [older, newer].into_iter().find_map(|by| by.common_dates(path, name));
-                let (kind, common_dates) = (kind.map(Kind::name), dates.unwrap_or_default());
-                SchemaColumn { name, kind, common_dates }
-            });
-            let model = older.schema.table(path);
-            let newer_model = newer.schema.table(path).filter(|newer| Some(*newer) != model);
-            SchemaFile { path, format, columns: columns.collect(), model, newer_model }
-        });
-        serde_json::to_string(&files.collect::<Vec<_>>()).expect("a schema has string keys only")
+        let files = self.files.iter().map(|file| file.entry(schema.table(&file.path), &index));
+        let files: Vec<SchemaFile<'_>> = files.collect();
+        Ok(serde_json::to_string(&files).expect("a schema has string keys only"))
     }
 
     /// Whether some column seems to identify a person by itself.
@@ -149,6 +95,26 @@ impl Fingerprint {
         };
         self.files.iter().any(|file| file.columns.iter().any(direct))
     }
+}
+
+impl FilePrint {
+    fn entry<'a>(&'a self, model: Option<&'a Table>, index: &Index) -> SchemaFile<'a> {
+        let columns = self.columns.iter().map(|(name, kind)| SchemaColumn {
+            name,
+            kind: kind.map(Kind::name),
+            common_dates: model.map(|model| common_dates(model, name, index)).unwrap_or_default(),
+        });
+        SchemaFile { path: &self.path, format: &self.format, columns: columns.collect(), model }
+    }
+}
+
+/// The dates that many patients share in a column, in ascending order.
+fn common_dates(table: &Table, name: &str, index: &Index) -> Vec<String> {
+    let Some(at) = table.position(name) else { return Vec::new() };
+    let dates = index.common_dates(&table.columns[at]);
+    let mut dates: Vec<String> = dates.iter().map(|date| date.to_iso()).collect();
+    dates.sort_unstable();
+    dates
 }
 
 /// Reads all inputs twice: for the kinds of their columns, and for the keyed leaves of their
@@ -240,11 +206,8 @@ mod tests {
             assert_eq!(found.root, released.receipt.input_root);
             assert_eq!(found.records, 2 + 3 + 2 + 2);
             assert!(found.has_direct_identifiers());
-            assert!(
-                found.schema().contains(r#"{"name":"姓名","kind":"person-name"}"#),
-                "{}",
-                found.schema()
-            );
+            let schema = found.schema(&inputs, None, &job).unwrap();
+            assert!(schema.contains(r#"{"name":"姓名","kind":"person-name"}"#), "{schema}");
         }
     }
 }

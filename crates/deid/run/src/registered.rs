@@ -1,4 +1,4 @@
-//! Gives the receipt of a registered dataset's study the root that the ledger has.
+//! What runs on registered datasets need: the ledger's root, and the labels of a past delivery.
 //!
 //! A run binds Parquet by value, so that every library's copy of a table has one root. A
 //! registration binds the stored types too, because an auditor rebuilds the file from them. So the
@@ -10,16 +10,19 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::job::{Job, Side};
-use medveil_deid_core::receipt::FileReceipt;
+use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::Study;
 use medveil_scratch::{Spool, Spooled};
-use medveil_table::{ParquetTable, Written};
+use medveil_table::register::Register;
+use medveil_table::{LocalRecoding, ParquetTable, Written};
 
 use crate::error::DatasetError;
 use crate::formats::Format;
 use crate::source::{Source, invalid, read_error};
 use crate::spool::SpoolFile;
+use crate::succession::earlier;
 
 /// The words in a receipt's `format`. They precede the zone, which runs to the end.
 const BY_VALUE: &str = ", by value";
@@ -35,6 +38,29 @@ pub fn note_registration(key: &Path, label: &str, schema: &str) -> io::Result<()
     }
     let mut list = OpenOptions::new().append(true).create(true).open(list_of(key))?;
     list.write_all(format!("{label}\n").as_bytes())
+}
+
+/// Adds the patients and labels that delivery `number` shows in its `folder` to a register. The
+/// caller vouches for the files. Returns `None` if they or the register cannot be read.
+pub fn import_delivery(
+    register: &Sealed,
+    (folder, receipt): (&Path, &Receipt),
+    number: u64,
+    study: &Study,
+    job: &Job<'_>,
+) -> Option<Sealed> {
+    let mut register: Register = register.open(study)?;
+    let class_size = LocalRecoding::frozen_class_size(&receipt.plan().ok()?);
+    if !receipt.files.iter().all(|file| folder.join(&file.path).exists()) {
+        return None;
+    }
+    register.import(&earlier::read(folder, receipt, job), class_size);
+
+    // The deliveries in between may have shown other labels.
+    let number = u32::try_from(number).ok()?;
+    register.has_other_labels |= register.deliveries + 1 < number;
+    register.deliveries = number.max(register.deliveries + 1);
+    Some(Sealed::new(study, &register))
 }
 
 /// Whether a dataset with Parquet tables was registered under this key and label.
