@@ -1,13 +1,13 @@
 //! The wording of verification checks for people.
 
-use medveil_errors::{Message, recall};
+use medveil_errors::Message;
 
 use crate::verify::Check;
 
 impl Check {
     /// The statement for people. Programs match [`what`](Check::what), which never changes.
     pub fn title(&self) -> Message {
-        recall(&self.what).map(|text| {
+        self.title.map(|text| {
             let mut titles = TITLES.iter();
             titles
                 .find_map(|(what, title)| Some(format!("{}{title}", text.strip_suffix(*what)?)))

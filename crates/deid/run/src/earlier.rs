@@ -18,9 +18,8 @@ use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{Contradiction, FileReceipt, Receipt};
-use medveil_deid_core::rules::had_former_pseudonyms;
 use medveil_deid_core::study::{MasterKey, Study};
-use medveil_errors::{Coded, message, phrase, recall};
+use medveil_errors::{Coded, Message, message, phrase};
 use medveil_platform::paths;
 use medveil_report::{FileReport, Warning};
 use medveil_schema::Table;
@@ -79,7 +78,7 @@ impl EarlierReleases {
             if all.releases.iter().any(twice) {
                 return Err(fault(
                     folder,
-                    message!("release.earlier", "it is named twice", "被重复指定").into(),
+                    message!("release.earlier", "it is named twice", "被重复指定"),
                 ));
             }
             all.releases.push(release);
@@ -209,16 +208,15 @@ fn read(
     let silent = Job { progress: &|_| {}, ..*job };
     let verification = verify(&path, None, &silent)?;
     if let Some(failed) = verification.checks.iter().find(|check| !check.holds) {
-        let difference = failed.difference.clone().unwrap_or_default();
+        let difference = failed.difference.clone().unwrap_or_else(|| Message::verbatim(""));
         return Err(fault(
             folder,
             phrase!(
                 "check `{}` failed: {}",
                 "未通过核验“{}”：{}",
                 failed.title(),
-                recall(&difference)
-            )
-            .into(),
+                difference
+            ),
         ));
     }
     let shown = path.display().to_string();
@@ -232,7 +230,7 @@ fn read(
     // An earlier release may have had another seed, and another list of known people.
     let counts = |it: &Contradiction| !matches!(it, Contradiction::Seed | Contradiction::Known);
     if let Some(found) = contradictions.into_iter().find(counts) {
-        return Err(fault(folder, found.to_message().into()));
+        return Err(fault(folder, found.to_message()));
     }
     let (mut tables, mut patients) = (Vec::new(), Vec::new());
     let first_tie = ties.len();
@@ -259,7 +257,7 @@ fn read(
             .is_none_or(|format| format.facts().structure != Structure::Resources)
     };
     let loss = Loss::of_files(receipt.files.iter().filter(counts), &plan);
-    let has_former_pseudonyms = had_former_pseudonyms(&receipt.engine)
+    let has_former_pseudonyms = receipt.has_unpadded_pseudonyms()
         && has_changed_form(
             &plan,
             &study,
@@ -298,8 +296,7 @@ fn of_file(
                 "{}: a table without a header cannot be compared",
                 "{}：没有表头的表无法比对",
                 file.path
-            )
-            .into(),
+            ),
         ));
     }
     if let Some(model) = model.filter(|model| released_variables::has_variables(model)) {
@@ -317,12 +314,11 @@ fn of_file(
                 "{}: not the format of the receipt",
                 "{}：格式与回执不符",
                 file.path
-            )
-            .into(),
+            ),
         )
     })
 }
 
-fn fault(folder: &Path, what: String) -> DatasetError {
+fn fault(folder: &Path, what: Message) -> DatasetError {
     DatasetError::Earlier { folder: folder.display().to_string(), what }
 }

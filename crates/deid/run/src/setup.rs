@@ -15,7 +15,6 @@ use medveil_deid_core::identity::Crosswalk;
 use medveil_deid_core::known_list::KnownListError;
 use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::{Plan, PlanError, builtin};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Handover, MasterKey, RecordPlace, Study};
 use medveil_deid_core::utility::Task;
 use medveil_errors::Coded;
@@ -86,14 +85,7 @@ impl RunOptions {
         if self.subject.is_some() {
             plan.head.subject.clone_from(&self.subject);
         }
-        let plan = self.apply_needs(plan)?;
-        if (self.require_reviewed || self.require_confirmed) && !plan.infers_schema() {
-            return Err(SetupError::ReviewWithoutInference);
-        }
-        if self.schema.is_some() && !plan.infers_schema() {
-            return Err(SetupError::SchemaWithoutInference);
-        }
-        Ok(plan)
+        self.apply_needs(plan)
     }
 
     /// The earlier version of a built-in plan that its name means in this study. `None` if the
@@ -105,16 +97,14 @@ impl RunOptions {
             crate::study_record::plan_version(name, study, self.key.as_deref()?, &self.earlier)
                 .filter(|version| *version < newest.head.version)?;
         let plan = Plan::from_toml(builtin::text(&format!("{name}@{version}"))?).ok()?;
-        let links_numbers = self.patients.is_some() || self.crosswalk.is_some();
-        let plan = self.apply(plan).ok()?;
-        (!links_numbers || Rules::of_plan(&plan).resolves_identity).then_some(plan)
+        self.apply(plan).ok()
     }
 
     fn apply_needs(&self, plan: Plan) -> Result<Plan, SetupError> {
         let mut needs = self.needs.as_ref().or(plan.stated_needs()).cloned().unwrap_or_default();
         let mut names = Vec::new();
         for text in &self.need {
-            match needs.with_setting(text).filter(|_| Rules::of_plan(&plan).keeps_values_true) {
+            match needs.with_setting(text) {
                 Some(more) => needs = more,
                 None => names.push(text.clone()),
             }
@@ -217,14 +207,6 @@ pub enum SetupError {
     #[error("--need: {0}")]
     #[coded(_0, "--need：{_0}")]
     Need(PlanError),
-    /// A schema is declared, but the plan would ignore it.
-    #[error("--schema needs a plan with an `infer` rule, such as a built-in or drafted plan")]
-    #[coded("schema.unused", "--schema 需要含 `infer` 规则的方案，如内置方案或方案草案")]
-    SchemaWithoutInference,
-    /// A review is required, but the plan asks no questions.
-    #[error("a review of columns needs a plan with an `infer` rule, such as a built-in plan")]
-    #[coded("schema.unused", "确认存疑的列需要含 `infer` 规则的方案，如内置方案")]
-    ReviewWithoutInference,
     /// The key file or its table of codes is unusable.
     #[error(transparent)]
     Key(#[from] KeyFileError),
@@ -282,8 +264,6 @@ mod tests {
     #[test]
     fn options_that_the_plan_would_ignore_are_refused() {
         let error = |options| Run::new(plan("dicom-basic"), options).err();
-        let schema = RunOptions { schema: Some(Schema::default()), ..RunOptions::default() };
-        assert!(matches!(error(schema), Some(SetupError::SchemaWithoutInference)));
         let need = RunOptions { need: vec!["age".into()], ..RunOptions::default() };
         assert!(matches!(error(need), Some(SetupError::Need(_))));
     }

@@ -8,7 +8,7 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{
-    Contradiction, FileReceipt, MAX_DETAILED_FILES, Receipt, repeats,
+    Contradiction, FileReceipt, Receipt, repeats,
 };
 use medveil_deid_core::search::{Comparison, Searched};
 use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
@@ -16,7 +16,7 @@ use medveil_errors::{Coded, Message, message, phrase};
 use medveil_platform::paths;
 use medveil_report::Conclusion;
 use medveil_table::{IN_PARTS, ParquetDescription, TableFormat, Written, hash_parts};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use crate::compare::first_difference;
 use crate::error::DatasetError;
@@ -30,23 +30,33 @@ use crate::{cluster, prepare, study_record};
 /// One check with its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Check {
-    /// The statement that was checked.
+    /// The statement that was checked. Programs match it, so it never changes.
     pub what: String,
+    /// The same statement for people.
+    #[serde(skip)]
+    pub(crate) title: Message,
     /// Whether the statement holds.
     pub holds: bool,
     /// The difference, if it does not hold.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub difference: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "english")]
+    pub difference: Option<Message>,
+}
+
+fn english<S: Serializer>(message: &Option<Message>, serializer: S) -> Result<S::Ok, S::Error> {
+    message.as_ref().map(Message::to_string).serialize(serializer)
 }
 
 /// The results of all checks.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub struct Verification {
     /// The checks in order.
     pub checks: Vec<Check>,
-    /// The engine that can repeat the run, if this version has other rules and comes to another
+    /// The engine that can repeat the run, if this program has another, which comes to another
     /// result. It is then unknown whether the release is what the plan makes of the raw data.
     pub repeated_by: Option<String>,
+    /// If the raw data give the same release: its risk, measured as that of a new one is.
+    #[serde(skip)]
+    pub conclusion: Option<Conclusion>,
 }
 
 impl Verification {
@@ -64,19 +74,17 @@ impl Verification {
         self.verdict() == Some(true)
     }
 
-    fn add(&mut self, what: Message, differences: Vec<Message>) {
-        let what = String::from(what);
+    fn add(&mut self, statement: Message, differences: Vec<Message>) {
+        let check = |difference: Option<Message>| Check {
+            what: statement.to_string(),
+            title: statement.clone(),
+            holds: difference.is_none(),
+            difference,
+        };
         if differences.is_empty() {
-            self.checks.push(Check { what, holds: true, difference: None });
-            return;
+            self.checks.push(check(None));
         }
-        for difference in differences {
-            self.checks.push(Check {
-                what: what.clone(),
-                holds: false,
-                difference: Some(difference.into()),
-            });
-        }
+        self.checks.extend(differences.into_iter().map(Some).map(check));
     }
 }
 
@@ -103,16 +111,6 @@ pub fn verify(
     rerun: Option<&Rerun<'_>>,
     job: &Job<'_>,
 ) -> Result<Verification, DatasetError> {
-    verify_and_measure(path, rerun, job).map(|(verification, _)| verification)
-}
-
-/// Like [`verify`]. If the raw data give the same release, it is also measured as a new one is.
-pub fn verify_and_measure(
-    path: &Path,
-    rerun: Option<&Rerun<'_>>,
-    job: &Job<'_>,
-) -> Result<(Verification, Option<Conclusion>), DatasetError> {
-    let mut conclusion = None;
     let shown = path.display().to_string();
     let text = std::fs::read_to_string(path)
         .map_err(|error| DatasetError::File { file: shown.clone(), error })?;
@@ -122,7 +120,7 @@ pub fn verify_and_measure(
     let folder =
         path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
 
-    let mut result = Verification { checks: Vec::new(), repeated_by: None };
+    let mut result = Verification::default();
     let contradictions = receipt.contradictions();
     result.add(
         phrase!("the receipt agrees with itself", "回执自身一致"),
@@ -164,15 +162,12 @@ pub fn verify_and_measure(
                 language: Language::En,
                 settled: &Settled::of_receipt(&receipt),
             };
-            let outcome = repeat(&request, (&receipt, has_register), folder, job).map(
-                |(checks, measured)| {
-                    conclusion = measured.filter(|_| checks.holds());
-                    checks
-                },
-            );
+            let outcome = repeat(&request, (&receipt, has_register), folder, job);
             let is_same = outcome.as_ref().is_ok_and(Verification::holds);
             if is_same || repeats(&receipt.engine) || job.check().is_err() {
-                result.checks.append(&mut outcome?.checks);
+                let mut repeated = outcome?;
+                result.checks.append(&mut repeated.checks);
+                result.conclusion = repeated.conclusion.filter(|_| is_same);
             } else {
                 // A correction may explain another result or a refusal, but not other raw data.
                 check_inputs(&receipt, &plan, rerun.inputs, &study, job, &mut result)?;
@@ -180,7 +175,7 @@ pub fn verify_and_measure(
             }
         }
     }
-    Ok((result, conclusion))
+    Ok(result)
 }
 
 /// Checks that every file of the receipt exists with the listed records, and that there are no
@@ -441,23 +436,22 @@ fn repeat(
     (receipt, has_register): (&Receipt, bool),
     folder: &Path,
     job: &Job<'_>,
-) -> Result<(Verification, Option<Conclusion>), DatasetError> {
+) -> Result<Verification, DatasetError> {
     let attempt = |as_stored| {
-        let mut result = Verification { checks: Vec::new(), repeated_by: None };
-        let conclusion =
+        let mut result = Verification::default();
+        result.conclusion =
             run_again(request, as_stored, (receipt, has_register), folder, job, &mut result)?;
         if !has_register {
             note_own_labels(&mut result);
         }
-        Ok((result, conclusion))
+        Ok(result)
     };
-    let holds = |(result, _): &(Verification, _)| result.holds();
     let as_stored = prepare::read_as_stored(receipt, request.study);
     let first = attempt(as_stored.unwrap_or(false));
-    if as_stored.is_some() || first.as_ref().is_ok_and(holds) {
+    if as_stored.is_some() || first.as_ref().is_ok_and(Verification::holds) {
         return first;
     }
-    attempt(true).ok().filter(holds).map_or(first, Ok)
+    attempt(true).ok().filter(Verification::holds).map_or(first, Ok)
 }
 
 /// Says that a later delivery was repeated with its own labels, for lack of the study's record.
@@ -486,10 +480,7 @@ fn run_again(
 ) -> Result<Option<Conclusion>, DatasetError> {
     let sources =
         prepare::for_receipt(receipt, request.inputs, request.plan, request.study, as_stored, job)?;
-    let again = crate::temporary::PrivateFolder::new().map_err(|error| DatasetError::File {
-        file: phrase!("temporary folder", "临时文件夹").into(),
-        error,
-    })?;
+    let again = crate::temporary::PrivateFolder::new().map_err(DatasetError::TemporaryFolder)?;
     let outcome = match release_readable(request, sources, None, again.path(), job) {
         Err(error @ DatasetError::Refused { .. }) => {
             result.add(
@@ -517,7 +508,7 @@ fn run_again(
     for (then, now) in receipt.files.iter().zip(&now.files) {
         compare_file(receipt, (then, now), (folder, again.path()), result);
         if is_inside(&then.path) && has_register {
-            compare_counts(receipt, (then, now), result);
+            compare_counts((then, now), result);
         }
     }
     if !has_register {
@@ -586,13 +577,10 @@ fn compare_file(
 
 /// Compares a file's counts and generalisation with those of the repeated run.
 fn compare_counts(
-    receipt: &Receipt,
     (then, now): (&FileReceipt, &FileReceipt),
     result: &mut Verification,
 ) {
-    // Earlier versions listed the rules of every file, however many there were.
-    let is_abridged = receipt.files.len() > MAX_DETAILED_FILES && now.rules.is_empty();
-    let counts = if then.dropped == now.dropped && (is_abridged || then.rules == now.rules) {
+    let counts = if then.dropped == now.dropped && then.rules == now.rules {
         Vec::new()
     } else {
         vec![message!(

@@ -7,8 +7,7 @@ use medveil_deid_core::identity::{Origin, Precedent};
 use medveil_deid_core::kind::Class;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::Receipt;
-use medveil_deid_core::rules::{Rules, infers_schema};
-use medveil_deid_core::study::{MasterKey, Suite};
+use medveil_deid_core::study::Suite;
 use medveil_schema::{Column, Table};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -28,6 +27,14 @@ pub(super) struct ReleaseChoices {
     /// The start of its receipt's authentication code.
     pub(super) release: String,
     pub(super) plan: UsedPlan,
+    #[serde(default)]
+    pub(super) precedent: Precedent,
+    /// Whether it took its export for complete, although nobody had said so.
+    #[serde(default)]
+    pub(super) assumes_complete_exports: bool,
+    /// Whether `tables` is a schema, and so has keys with spaces of their own.
+    #[serde(default)]
+    pub(super) has_schema: bool,
     /// The formats that name patients, in the order in which they supplied canonical ids.
     pub(super) formats: Vec<Origin>,
     /// Whether record numbers in tables got their patient's pseudonym; `None` without tables.
@@ -53,7 +60,6 @@ pub(super) struct ReleaseChoices {
 pub(super) struct UsedPlan {
     pub(super) name: String,
     pub(super) version: u32,
-    pub(super) rules: u32,
     pub(super) suite: Suite,
     /// Whether a patient's numbers were linked; `None` if there were only tables.
     pub(super) links_numbers: Option<bool>,
@@ -64,7 +70,9 @@ pub(super) struct UsedPlan {
 }
 
 impl ReleaseChoices {
-    pub(super) fn new(receipt: &Receipt, plan: &Plan, rules: Rules, precedent: Precedent) -> Self {
+    pub(super) fn new(receipt: &Receipt, plan: &Plan) -> Self {
+        let precedent = receipt.precedent();
+        let links_numbers = !precedent.unlinked && !plan.links();
         let entries =
             receipt.files.first().map_or(&Value::Null, |file| &receipt.utility[&file.path]);
         let tables = tables(receipt);
@@ -77,7 +85,7 @@ impl ReleaseChoices {
         formats
             .retain(|format| found.contains(format) && (has_patients || *format != Origin::Table));
         let has_patient_list = entries.get("patients_commitment").is_some();
-        let is_linked = rules.resolves_identity && (has_records || has_patient_list);
+        let is_linked = links_numbers && (has_records || has_patient_list);
         let (pseudonyms, shifts) = actions(receipt, plan);
         let reviewed = |table: &Table| {
             let mut declared = Table::default();
@@ -90,13 +98,15 @@ impl ReleaseChoices {
             plan: UsedPlan {
                 name: plan.head.name.clone(),
                 version: plan.head.version,
-                rules: rules.version,
                 suite: receipt.suite,
-                links_numbers: has_records.then_some(rules.resolves_identity),
+                links_numbers: has_records.then_some(links_numbers),
                 has_tables: found.contains(&Origin::Table),
                 pseudonyms,
                 shifts,
             },
+            precedent,
+            assumes_complete_exports: receipt.assumes_complete_exports(),
+            has_schema: receipt.schema().is_some(),
             formats,
             links_record_numbers: has_patients
                 .then_some(is_linked && !precedent.record_numbers_apart),
@@ -108,19 +118,6 @@ impl ReleaseChoices {
             common_days: receipt.common_days(),
             names_patient: false,
         }
-    }
-
-    /// The choices of a release that `--earlier` names.
-    pub(super) fn of_earlier(receipt: &Receipt, key: &MasterKey) -> Option<ReleaseChoices> {
-        let (plan, study) = (receipt.plan().ok()?, receipt.study_of(key, None));
-        Some(ReleaseChoices::new(receipt, &plan, Rules::of_run(&plan, &study), study.precedent()))
-    }
-}
-
-impl UsedPlan {
-    /// Whether its releases had a schema, and so keys with spaces of their own.
-    pub(super) fn has_schema(&self) -> bool {
-        infers_schema(self.rules)
     }
 }
 
@@ -159,7 +156,7 @@ pub(super) fn conflict(old: &BTreeMap<String, Value>, new: &BTreeMap<String, Val
 fn tables(receipt: &Receipt) -> Vec<Table> {
     let mut tables = match receipt.schema() {
         Some(schema) => schema.tables().to_vec(),
-        // Such a plan keeps the names of files, which may be those of patients.
+        // Such a release kept the names of its files, which may be those of patients.
         None => {
             let subjects = receipt.files.iter().filter_map(|file| file.patients.as_ref());
             let names: BTreeSet<&String> = subjects.map(|found| &found.subject.column).collect();

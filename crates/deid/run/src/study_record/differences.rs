@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::identity::Origin;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::plan::builtin;
 use medveil_deid_core::receipt::Receipt;
 use medveil_errors::{Message, phrase};
 use medveil_schema::{Column, ValueType};
-use medveil_table::LocalRecoding;
 use medveil_words::Words;
 
 use super::choices::{ReleaseChoices, UsedPlan, conflict, patient_column};
@@ -18,7 +17,7 @@ use super::record::{PseudonymSpace, StoredRecord};
 pub(super) fn find(record: &StoredRecord, choices: &ReleaseChoices) -> Vec<Message> {
     let matches = TableMatches::new(record, &choices.tables);
     let mut all: Vec<Message> =
-        record.plans.iter().flat_map(|old| of_plan(record, old, choices)).collect();
+        record.plans.iter().flat_map(|old| of_plan(old, &choices.plan)).collect();
     all.extend(of_patient_keys(record, choices, &matches.keys));
     all.extend(of_spaces(record, choices, &matches));
     all.extend(of_formats(record, choices));
@@ -27,23 +26,8 @@ pub(super) fn find(record: &StoredRecord, choices: &ReleaseChoices) -> Vec<Messa
     all
 }
 
-fn of_plan(record: &StoredRecord, old: &UsedPlan, choices: &ReleaseChoices) -> Vec<Message> {
-    let new = &choices.plan;
+fn of_plan(old: &UsedPlan, new: &UsedPlan) -> Vec<Message> {
     let plan = name(&format!("{}@{}", old.name, old.version));
-    let columns = choices.tables.iter().flat_map(|table| {
-        let own = table.columns.iter().filter(|column| has_own_pseudonyms(column));
-        own.map(|column| name(&table.qualify(&column.name)))
-    });
-    let recorded = record
-        .keys
-        .iter()
-        .filter(|(_, key)| key.spaces.iter().any(|space| space.space.is_some() || space.integer));
-    let keys: Vec<String> = match (old.has_schema(), new.has_schema()) {
-        _ if !old.has_tables || !new.has_tables => Vec::new(),
-        (false, true) => columns.collect(),
-        (true, false) => recorded.map(|(key, _)| name(key)).collect(),
-        _ => Vec::new(),
-    };
     let has_other_links =
         old.links_numbers.zip(new.links_numbers).is_some_and(|(old, new)| old != new);
     let differing = [
@@ -57,7 +41,6 @@ fn of_plan(record: &StoredRecord, old: &UsedPlan, choices: &ReleaseChoices) -> V
                 "有多个编号的患者，其假名和日期平移量"
             )
         }),
-        list(&keys).map(|keys| phrase!("the pseudonyms of {keys}", "{keys} 的假名")),
     ];
     let warn = |what: Message| {
         phrase!(
@@ -67,10 +50,6 @@ fn of_plan(record: &StoredRecord, old: &UsedPlan, choices: &ReleaseChoices) -> V
         )
     };
     differing.into_iter().flatten().map(warn).collect()
-}
-
-fn has_own_pseudonyms(column: &Column) -> bool {
-    column.key.is_some() && (column.space.is_some() || column.integer || column.pad.is_some())
 }
 
 fn of_patient_keys(
@@ -110,7 +89,7 @@ fn of_spaces(
 ) -> Option<Message> {
     let mut changed = Vec::new();
     let tables = choices.tables.iter().zip(&matches.tables);
-    for (table, found) in tables.filter(|_| choices.plan.has_schema()) {
+    for (table, found) in tables.filter(|_| choices.has_schema) {
         for (at, column) in table.columns.iter().enumerate() {
             let now = PseudonymSpace::new(column);
             let key = column.key.as_ref().and_then(|key| record.keys.get(&matches.keys[key]));
@@ -226,15 +205,15 @@ pub(super) fn of_earlier_releases(receipt: &Receipt) -> Vec<Message> {
     found
 }
 
-/// Tells that a built-in plan has a later version, or that the rules have changed.
+/// Tells that a built-in plan has a later version, or that the study has used another.
 pub(super) fn of_plan_version(
     record: &StoredRecord,
     choices: &ReleaseChoices,
     is_frozen: bool,
 ) -> Option<Message> {
-    let UsedPlan { name: plan, version, rules, .. } = &choices.plan;
+    let UsedPlan { name: plan, version, .. } = &choices.plan;
     let mut used = record.plans.iter().filter(|old| old.name == *plan);
-    if let Some(old) = used.clone().find(|old| old.rules != *rules && !is_frozen) {
+    if let Some(old) = used.clone().find(|old| old.version != *version && !is_frozen) {
         let old = old.version;
         return Some(phrase!(
             "the study also has releases under version {old} of this plan, whose ages and other \
@@ -245,38 +224,29 @@ pub(super) fn of_plan_version(
         ));
     }
     used.next()?;
-    let newest = builtin::find(plan)?.plan();
-    let and_labels = match LocalRecoding::frozen_class_size(&newest) {
-        Some(_) => phrase!(
-            " --earlier LAST_RELEASE, which also freezes that release's labels",
-            " --earlier 上次的发布包，其标签也将就此固定"
-        ),
-        None => Message::verbatim(""),
-    };
-    let newest = newest.head.version;
+    let newest = builtin::find(plan)?.plan().head.version;
     (newest > *version).then(|| {
         phrase!(
-            "the study stays on {plan}@{version}, so that its releases join; to get the \
-             corrections of leaks and losses, name {plan}@{newest}{and_labels}",
-            "为使各次发布能够关联，本研究沿用 {plan}@{version}；\
-             如需采用对泄露和损失的修正，请指定 {plan}@{newest}{and_labels}"
+            "the study stays on the text of {plan}@{version}; the current text protects better \
+             and loses less, so name {plan}@{newest} once to move it",
+            "本研究沿用 {plan}@{version} 的方案文本；当前文本保护更严、损失更少，\
+             指定一次 {plan}@{newest} 即可改用"
         )
     })
 }
 
-/// Medveil 0.2 kept no record, so the first run of a copy of its plans may continue a study.
-pub(super) fn of_unstated_rules(
-    record: &StoredRecord,
-    plan: &Plan,
-    now: &ReleaseChoices,
-) -> Option<Message> {
-    let is_copy = !plan.infers_schema() && plan.kinds().len() * 2 > Kind::ALL.len();
-    (is_copy && record.plans.is_empty() && now.plan.links_numbers == Some(true)).then(|| {
+/// The programs of the first three versions of the built-in plans kept no record, so the first
+/// recorded run of such a plan may continue a study.
+pub(super) fn of_missing_record(record: &StoredRecord, now: &ReleaseChoices) -> Option<Message> {
+    let UsedPlan { name, version, .. } = &now.plan;
+    let is_old_plan = *version <= 3 && builtin::list().iter().any(|plan| plan.name == name);
+    (is_old_plan && record.plans.is_empty()).then(|| {
         phrase!(
-            "Medveil 0.2 gave other pseudonyms to a patient's further numbers; if this study began \
-             under 0.2, run again with --earlier",
-            "Medveil 0.2 为患者的其他编号生成的假名与本次不同；\
-             若本研究始于 0.2，请加 --earlier 重新运行"
+            "the key has no record of this study; if it has earlier releases, their pseudonyms and \
+             labels may differ: do not hand this one over, and run again with --earlier for each \
+             of them, oldest first",
+            "该密钥没有本研究的记录；若此前已有发布，其假名和标签可能与本次不同：\
+             请勿交付本次结果，并用 --earlier 按时间先后指定历次发布后重新运行"
         )
     })
 }

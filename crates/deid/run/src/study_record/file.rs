@@ -15,6 +15,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use super::migration;
 use super::record::StoredRecord;
 use crate::error::DatasetError;
 use crate::key_file;
@@ -106,8 +107,11 @@ impl RecordFile {
         file["key_commitment"] = self.key_commitment.as_str().into();
         if mac == self.mac(&mut file) {
             let history = Option::deserialize(&file["history"]).ok()?.unwrap_or_default();
-            let record =
+            let mut record =
                 StoredRecord { history, ..StoredRecord::deserialize(&file["choices"]).ok()? };
+            if version < 4 {
+                migration::complete(&mut record, &file["choices"])?;
+            }
             return Some(RecordState::Record(Box::new(record)));
         }
         (!is_own).then_some(RecordState::Foreign)
@@ -190,9 +194,8 @@ impl RecordFile {
 
     /// Writes a record to this file's path or a sibling.
     pub(super) fn write(&self, record: &StoredRecord, path: &Path) -> io::Result<()> {
-        let version = record.history.version();
         let mut content = json!({
-            "format": format!("{FORMAT}{version}"),
+            "format": format!("{FORMAT}{VERSION}"),
             "study": self.study.id(),
             "key_commitment": self.key_commitment,
             "choices": record,
@@ -243,9 +246,9 @@ pub(super) fn hex(bytes: &[u8]) -> String {
 }
 
 const FORMAT: &str = "medveil-study-v";
-const VERSION: u32 = 3;
+const VERSION: u32 = 4;
 
 pub(super) fn read_key(path: &Path) -> Result<MasterKey, DatasetError> {
     key_file::read(path)
-        .map_err(|error| DatasetError::File { error: io_error(error.reason()), file: error.path })
+        .map_err(|error| DatasetError::Unusable { file: error.path, reason: error.fault })
 }

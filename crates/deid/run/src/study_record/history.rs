@@ -96,20 +96,6 @@ impl Delivery {
 }
 
 impl StoredHistory {
-    /// The lowest version of the record that holds all this. Earlier programs drop what they do not
-    /// know, and can still continue a study without it.
-    pub(super) fn version(&self) -> u32 {
-        let has_risk =
-            self.entries.iter().flat_map(|entry| &entry.register).any(|own| own.has_risk);
-        if has_risk || self.exports.is_some() || self.withdrawn.is_some() {
-            3
-        } else if self.registers().is_empty() {
-            1
-        } else {
-            2
-        }
-    }
-
     pub(super) fn last_release(&self) -> Option<&str> {
         self.entries.last().map(|entry| &*entry.delivery.release)
     }

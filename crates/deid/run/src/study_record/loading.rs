@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use medveil_deid_core::study::MasterKey;
-use medveil_errors::{Message, io_error, message, phrase};
+use medveil_errors::{Message, message, phrase};
 
 use super::commit;
 use super::file::{RecordFile, RecordState, read_key};
@@ -27,8 +27,7 @@ impl StudyHistory {
     fn under(path: &Path, key: &MasterKey, study: &str) -> Result<Option<Self>, DatasetError> {
         let Some(file) = RecordFile::new(path, key, study) else { return Ok(None) };
         let (record, _) = stored_record(&file, false)?;
-        let exports = record.exports();
-        let StoredHistory { recipient, purpose, entries, .. } = record.history;
+        let StoredHistory { recipient, purpose, exports, entries, .. } = record.history;
         let last = entries.last().and_then(|entry| entry.delivery.plan.rsplit_once('@'));
         let name = last.map(|(name, _)| name).or(record.plans.last().map(|plan| &*plan.name));
         let plans = record.plans.iter().filter(|plan| Some(&*plan.name) == name);
@@ -82,5 +81,5 @@ pub(super) fn stored_record(
             "研究记录由更新的版本生成；请升级 Medveil"
         ),
     };
-    Err(DatasetError::File { file: path, error: io_error(error) })
+    Err(DatasetError::Unusable { file: path, reason: error })
 }

@@ -18,6 +18,7 @@
 //! | `matching` | finds a release's tables and keys in the record |
 //! | `schema`, `digits` | applies the record to a new schema; leading zeros |
 //! | `common_days` | the days that must not be shifted, however few patients have them |
+//! | `migration`, `plain_keys`, `unrecorded_labels` | continue the studies of earlier programs |
 //! | `differences` | says where a release does not join the earlier ones |
 
 mod choices;
@@ -29,8 +30,10 @@ mod file;
 mod history;
 mod loading;
 mod matching;
+mod migration;
 mod new_delivery;
 mod notices;
+mod plain_keys;
 mod publication;
 mod record;
 mod register;
@@ -38,13 +41,13 @@ mod renamed;
 mod schema;
 mod staging;
 mod terms;
+mod unrecorded_labels;
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use medveil_deid_core::receipt::{COMMON_DAYS, Receipt};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Handover, Study};
 use medveil_errors::{Message, phrase};
 use medveil_schema::{Index, Indexer, Inference, Schema, Table};
@@ -81,6 +84,8 @@ pub(crate) struct StudyRecord {
     /// About the stored record, if it is unusable.
     warning: Option<Message>,
     followed: Mutex<FollowedChoices>,
+    /// The release whose labels the run adopts, although `--earlier` does not name it.
+    adopted: Option<PathBuf>,
     start: StartingState,
     /// Held from the last look at the stored record until the release is recorded.
     turn: Option<File>,
@@ -101,7 +106,7 @@ impl StudyRecord {
         let receipts = receipts(request.earlier, study.id());
         let earlier: Vec<ReleaseChoices> = receipts
             .filter(|receipt| is_authentic(receipt, key))
-            .filter_map(|receipt| ReleaseChoices::of_earlier(&receipt, key))
+            .filter_map(|receipt| Some(ReleaseChoices::new(&receipt, &receipt.plan().ok()?)))
             .collect();
         let (mut record, warning) = match &file {
             Some(file) => stored_record(file, !earlier.is_empty())?,
@@ -118,6 +123,7 @@ impl StudyRecord {
             record,
             warning,
             followed: Mutex::default(),
+            adopted: None,
             start: StartingState::default(),
             turn: None,
         }))
@@ -162,7 +168,7 @@ impl StudyRecord {
     pub(crate) fn add_to_receipt(&self, request: &Request<'_>, utility: &mut Value, first: &str) {
         self.start.add_to_receipt(request.study, utility, first);
         let followed = self.followed();
-        if request.rules().checks_release && !followed.digits.is_empty() {
+        if !followed.digits.is_empty() {
             utility[first][DIGITS_KEY] = json!(followed.digits);
         }
         if !followed.common_days.is_empty() {
@@ -175,8 +181,6 @@ impl StudyRecord {
     }
 
     fn choices(&self, request: &Request<'_>, receipt: &Receipt) -> ReleaseChoices {
-        let study = receipt.study_of(request.key, None);
-        let rules = Rules::of_run(request.plan, &study);
         let followed = self.followed();
         ReleaseChoices {
             declared: followed.declared.clone(),
@@ -184,7 +188,7 @@ impl StudyRecord {
             digits: followed.digits.clone(),
             common_days: followed.common_days.clone(),
             names_patient: followed.names_patient || request.plan.head.subject.is_some(),
-            ..ReleaseChoices::new(receipt, request.plan, rules, study.precedent())
+            ..ReleaseChoices::new(receipt, request.plan)
         }
     }
 

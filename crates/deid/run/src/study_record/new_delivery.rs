@@ -38,8 +38,7 @@ impl StoredDelivery {
             time: request.time.to_owned(),
             release: hex(&receipt.mac[..8]),
             plan: format!("{}@{}", head.name, head.version),
-            draft: request.rules().follows_dictionary
-                && !Selection::new(request.plan, &schema).listed_part(&schema).is_confirmed(),
+            draft: !Selection::new(request.plan, &schema).listed_part(&schema).is_confirmed(),
             counts: outcome
                 .delivery_counts()
                 .filter(|counts| counts.patients + counts.waiting + counts.gone > 0),

@@ -1,6 +1,7 @@
 //! Tells the steward how a delivery differs from the one before.
 
 use medveil_deid_core::delivery::{DeliveryCounts, Labels};
+use medveil_deid_core::identity::Precedent;
 use medveil_errors::{Message, phrase};
 
 use super::commit::RecordUpdate;
@@ -24,6 +25,25 @@ pub(super) fn summary(entry: &StoredDelivery, request: &Request<'_>) -> Option<M
         phrase!(
             "delivery 1 of the study: the record beside the key has no earlier one",
             "本研究第 1 次交付：密钥旁的研究记录中没有更早的交付"
+        )
+    })
+}
+
+/// Says which weaknesses of its first releases a study keeps, since they decide its pseudonyms.
+pub(super) fn inherited(precedent: Precedent) -> impl Iterator<Item = Message> {
+    let keys = phrase!(
+        "equal numbers in unrelated columns get one pseudonym",
+        "互不相关的列中，相同的编号得到同一假名"
+    );
+    let numbers = phrase!(
+        "each number of a patient gets a pseudonym and a date shift of its own",
+        "同一患者的每个编号各有假名和日期平移量"
+    );
+    let all = [(precedent.plain_keys, keys), (precedent.unlinked, numbers)];
+    all.into_iter().filter(|(applies, _)| *applies).map(|(_, what)| {
+        phrase!(
+            "{what}, as in the study's earlier releases; a new --study ends that",
+            "{what}，与本研究此前的发布一致；改用新的 --study 即可避免"
         )
     })
 }
@@ -62,8 +82,7 @@ pub(super) fn warnings(
         ));
     }
     let lost = &entry.delivery.removed_columns;
-    if request.rules().allows_increments
-        && is_named(request)
+    if is_named(request)
         && counts.patients > 0
         && !lost.is_empty()
     {

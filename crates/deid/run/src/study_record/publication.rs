@@ -28,7 +28,8 @@ impl StudyRecord {
         notices.extend(notices::warnings(&addition, outcome, &self.record.history, request));
         notices.extend(differences::of_plan_version(&self.record, choices, is_frozen));
         let mut notes = std::mem::take(&mut self.followed().notes);
-        notes.extend(differences::of_unstated_rules(&self.record, request.plan, choices));
+        notices.extend(differences::of_missing_record(&self.record, choices));
+        notes.extend(notices::inherited(choices.precedent));
         notes.extend(notices::summary(entry, request));
         let mut found = differences::find(&self.record, choices);
         match self.file_to_add_to(request, &addition) {
@@ -100,7 +101,7 @@ impl StudyRecord {
     }
 
     fn addition(&self, request: &Request<'_>, outcome: &RunOutcome) -> RecordUpdate {
-        let Handover { recipient, purpose, .. } = request.study.handover();
+        let Handover { recipient, purpose } = request.study.handover();
         let left = outcome.delivered.as_ref().map(|own| own.register.clone());
         let terms = &self.start.terms;
         let has_news = !terms.newly_withdrawn.is_empty() || !terms.reinstated.is_empty();
@@ -111,7 +112,7 @@ impl StudyRecord {
             choices: self.choices(request, &outcome.released.receipt),
             recipient,
             purpose,
-            exports: terms.exports.filter(|stated| Some(*stated) != self.record.exports()),
+            exports: terms.exports.filter(|stated| Some(*stated) != self.record.history.exports),
             withdrawn: file.map(|file| Sealed::new(file.study(), &terms.withdrawn)),
             entry: self.entry(request, outcome),
             registers: [self.start.register.clone()].into_iter().chain(left).collect(),

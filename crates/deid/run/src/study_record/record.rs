@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_deid_core::delivery::Exports;
 use medveil_deid_core::identity::{Origin, Precedent};
 use medveil_schema::{Column, Table, match_headers, table_name};
 use serde::{Deserialize, Serialize};
@@ -27,6 +28,9 @@ pub(super) struct StoredRecord {
     #[serde(skip)]
     pub(super) history: StoredHistory,
     pub(super) plans: Vec<UsedPlan>,
+    /// What the study began with. The order of formats is derived for each run.
+    #[serde(default)]
+    pub(super) precedent: Precedent,
     pub(super) formats: Vec<Origin>,
     /// The formats that have supplied the canonical ids of a release.
     pub(super) leading_formats: BTreeSet<Origin>,
@@ -45,7 +49,7 @@ pub(super) struct StoredRecord {
 /// Columns that join, within a release and between releases.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct JoinKey {
-    /// Empty if only plans without a schema have used it.
+    /// Empty if only releases without a schema have used it.
     pub(super) spaces: Vec<PseudonymSpace>,
     pub(super) digits: Option<DigitFormat>,
     /// The headers under which it has named patients.
@@ -65,8 +69,6 @@ pub(super) struct PseudonymSpace {
 pub(super) struct TableLayout {
     /// As in the receipt, so without names that could identify.
     pub(super) names: BTreeSet<String>,
-    /// The version of the rules that inferred `model`.
-    pub(super) rules: u32,
     /// Its keys have their names in the record.
     pub(super) model: Table,
     pub(super) declared: Table,
@@ -80,6 +82,14 @@ impl StoredRecord {
 
     /// Adds the releases that the record does not know. The first is taken for the study's first.
     pub(super) fn add_earlier(&mut self, earlier: &[ReleaseChoices]) {
+        let has_unknown = earlier.iter().any(|choices| !self.releases.contains(&choices.release));
+        if let Some(last) = earlier.last().filter(|_| has_unknown) {
+            self.precedent = Precedent {
+                formats: None,
+                record_numbers_apart: false,
+                ..last.precedent
+            };
+        }
         for (at, choices) in earlier.iter().enumerate() {
             if self.releases.contains(&choices.release) {
                 continue;
@@ -128,25 +138,24 @@ impl StoredRecord {
         self.formats.extend(new);
         self.leading_formats.extend(choices.formats.first());
         self.links_record_numbers = self.links_record_numbers.or(choices.links_record_numbers);
+        if choices.assumes_complete_exports {
+            self.history.exports.get_or_insert(Exports::Complete);
+        }
         self.has_patient_list |= choices.has_patient_list;
         self.common_days.extend(choices.common_days.iter().cloned());
     }
 
-    /// How a run must link its patients' numbers to keep their pseudonyms.
+    /// What a run must keep, so that its patients have the same pseudonyms and date shifts.
     pub(super) fn precedent(&self, request: &Request<'_>, sources: &[Source]) -> Precedent {
-        let mut precedent = Precedent::default();
+        let mut precedent = self.precedent;
+        // The steward's tables of patients are requests to link.
+        let has_list = request.study.roster().is_some();
+        precedent.unlinked &= !has_list && request.study.crosswalk().is_none();
+
         let found: BTreeSet<Origin> =
             sources.iter().filter_map(|source| origin(source.format)).collect();
         let has_records = found.iter().any(|format| *format != Origin::Table);
-        if !has_records || !request.rules().resolves_identity {
-            return precedent;
-        }
-        let has_list = request.study.roster().is_some();
-        // Later rules and the steward's tables of patients are requests to link.
-        let may_unlink =
-            !request.plan.infers_schema() && !has_list && request.study.crosswalk().is_none();
-        if may_unlink && self.plans.iter().find_map(|plan| plan.links_numbers) == Some(false) {
-            precedent.unlinked = true;
+        if !has_records || precedent.unlinked || request.plan.links() {
             return precedent;
         }
         let mut formats = FORMATS;
@@ -160,8 +169,8 @@ impl StoredRecord {
 
     fn add_plan(&mut self, plan: &UsedPlan) {
         let is_same = |old: &&mut UsedPlan| {
-            (&old.name, old.version, old.rules, old.suite)
-                == (&plan.name, plan.version, plan.rules, plan.suite)
+            (&old.name, old.version, old.suite)
+                == (&plan.name, plan.version, plan.suite)
                 && old.links_numbers.zip(plan.links_numbers).is_none_or(|(old, new)| old == new)
                 && !conflict(&old.pseudonyms, &plan.pseudonyms)
                 && !conflict(&old.shifts, &plan.shifts)
@@ -183,7 +192,7 @@ impl StoredRecord {
                 if table.through.is_none() && table.patient.as_ref() == Some(&column.name) {
                     key.patient_columns.insert(column.name.clone());
                 }
-                if choices.plan.has_schema() {
+                if choices.has_schema {
                     // The run has followed the first space, unless the steward chose another.
                     let space = PseudonymSpace::new(column);
                     key.spaces.retain(|other| *other != space);
@@ -233,7 +242,7 @@ impl StoredRecord {
         }
         let mut distinct: BTreeMap<String, TableLayout> = BTreeMap::new();
         for layout in self.tables.drain(..).chain(new).filter(|layout| !layout.names.is_empty()) {
-            let text = serde_json::json!([layout.rules, layout.model, layout.declared]).to_string();
+            let text = serde_json::json!([layout.model, layout.declared]).to_string();
             match distinct.get_mut(&text) {
                 Some(same) => same.names.extend(layout.names),
                 None => _ = distinct.insert(text, layout),
@@ -262,7 +271,7 @@ fn new_layouts<'a>(
         choices.declared.iter().map(|table| (table.file.as_str(), table)).collect();
     let (mut layouts, mut replaced) = (Vec::new(), Vec::new());
     let tables = choices.tables.iter().zip(&matches.tables);
-    for (table, found) in tables.filter(|_| choices.plan.has_schema()) {
+    for (table, found) in tables.filter(|_| choices.has_schema) {
         let name = table_name(&table.file);
         let mut model = table.clone();
         let mut declared = declarations.get(&*table.file).copied().cloned().unwrap_or_default();
@@ -289,7 +298,7 @@ fn new_layouts<'a>(
         model.file.clear();
         declared.file.clear();
         let names = BTreeSet::from([name.to_owned()]);
-        layouts.push(TableLayout { names, rules: choices.plan.rules, model, declared });
+        layouts.push(TableLayout { names, model, declared });
     }
     (layouts, replaced)
 }

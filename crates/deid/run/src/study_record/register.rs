@@ -1,11 +1,10 @@
 //! Finds the register of patients that a run must follow.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use medveil_deid_core::delivery::{DeliveryTerms, Exports, Sealed};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::receipt::{Contradiction, Receipt};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::message;
 use medveil_table::LocalRecoding;
@@ -36,8 +35,10 @@ pub(super) struct StartingState {
 
 impl StartingState {
     /// The state after the record's last delivery, or before it if the run `replaces` that.
+    /// `releases` are the folders from which it takes what the record lacks.
     pub(super) fn new(
         (record, file): (&StoredRecord, Option<&RecordFile>),
+        releases: &[PathBuf],
         replaces: bool,
         request: &Request<'_>,
         job: &Job<'_>,
@@ -52,14 +53,11 @@ impl StartingState {
         };
         let terms = super::terms::resolve(request, record, file)?;
         let mut start = StartingState { terms, deliveries, replaces, ..StartingState::default() };
-        if !request.rules().freezes_labels {
-            return Ok(start);
-        }
         let sealed = id.and_then(|id| file?.read_register(&id.id)).unwrap_or_default();
         let opened: Option<Register> = sealed.open(request.study);
         let is_intact = opened.is_some();
         let mut register = opened.unwrap_or_default();
-        let (imported, highest) = import(&mut register, start.terms.exports, request, job);
+        let (imported, highest) = import(&mut register, releases, start.terms.exports, request, job);
         start.has_risk = !register.memory.is_empty();
         let has_labels = register.is_binding();
         if !has_labels && id.is_some_and(|id| id.has_labels) {
@@ -106,9 +104,7 @@ impl StartingState {
                 && number(&other).is_some_and(|number| number > self.deliveries)
                 && is_authentic(&other, request.key)
         };
-        let entries = out.parent().and_then(|parent| parent.read_dir().ok());
-        let folders = entries.into_iter().flatten().flatten().map(|entry| entry.path());
-        let unknown = folders.filter(|folder| read_receipt(folder).is_some_and(is_unknown));
+        let unknown = neighbours(out).filter(|folder| read_receipt(folder).is_some_and(is_unknown));
         let Some(folder) = unknown.min() else { return Ok(()) };
         let reason = message!(
             "study.record",
@@ -121,6 +117,12 @@ impl StartingState {
         );
         Err(stop(request, reason))
     }
+}
+
+/// The folders and files beside the destination of a release.
+pub(super) fn neighbours(out: &Path) -> impl Iterator<Item = PathBuf> {
+    let entries = out.parent().and_then(|parent| parent.read_dir().ok());
+    entries.into_iter().flatten().flatten().map(|entry| entry.path())
 }
 
 /// The study for repeating the release in `folder`, with the register that it has followed. If the
@@ -142,17 +144,18 @@ pub(crate) fn for_repetition(
     (study.with_register(Some(register)), false)
 }
 
-/// Adds the releases of `--earlier` that the register lacks. Returns how many they are, and the
+/// Adds the releases in `folders` that the register lacks. Returns how many they are, and the
 /// highest of their numbers.
 fn import(
     register: &mut Register,
+    folders: &[PathBuf],
     exports: Option<Exports>,
     request: &Request<'_>,
     job: &Job<'_>,
 ) -> (u32, u32) {
     let is_empty = register.roll.is_empty() && register.labels.is_empty();
     let mut releases = Vec::new();
-    for folder in request.earlier {
+    for folder in folders {
         let Some(receipt) = read_receipt(folder) else { continue };
         let is_own = receipt.study == request.study.id() && is_authentic(&receipt, request.key);
         if is_own && (is_empty || number(&receipt) > Some(register.deliveries)) {
@@ -163,7 +166,7 @@ fn import(
     // Releases that were recoded afresh disagree, so only the last of them can be kept.
     let afresh = releases.partition_point(|(number, ..)| number.is_none());
     let first = afresh.min(releases.len().saturating_sub(1));
-    let may_be_increments = request.rules().allows_increments && exports != Some(Exports::Complete);
+    let may_be_increments = exports != Some(Exports::Complete);
     for (at, (_, folder, receipt)) in releases.iter().enumerate() {
         if at >= first || may_be_increments {
             let held = register.roll.filtered(|_| may_be_increments);
@@ -178,8 +181,7 @@ fn import(
 
 /// The number of a delivery whose labels are frozen.
 fn number(receipt: &Receipt) -> Option<u32> {
-    let plan = receipt.plan().ok().filter(|plan| Rules::of_plan(plan).freezes_labels)?;
-    LocalRecoding::frozen_class_size(&plan)?;
+    class_size(receipt).filter(|_| receipt.has_frozen_labels())?;
     entry(receipt)["number"].as_u64().unwrap_or(1).try_into().ok()
 }
 

@@ -15,6 +15,7 @@ use super::common_days;
 use super::differences::{list, name};
 use super::digits::{DigitFormat, KeySpelling};
 use super::matching::{TableMatch, TableMatches, plain};
+use super::plain_keys::PlainKeys;
 use super::record::{JoinKey, PseudonymSpace, StoredRecord};
 use crate::check::{self, CheckFindings, TableSamples};
 use crate::error::DatasetError;
@@ -93,10 +94,17 @@ impl<'a> RecordFollower<'a> {
         let (mut schema, mut findings) = inspect(&inferred, &[]);
         let names_patient = self.given.tables().iter().any(|table| table.patient.is_some());
         let is_open = !names_patient && subject.is_none();
-        let mut patients = if is_open { self.patient_columns(&schema) } else { Vec::new() };
+        let has_plain_keys = self.record.precedent.plain_keys;
+        let plain = has_plain_keys.then(|| PlainKeys::new(request.plan, tables)).transpose()?;
+        let has_shifts = self.record.plans.iter().any(|plan| !plan.shifts.is_empty());
+        let mut patients = match &plain {
+            _ if !is_open => Vec::new(),
+            Some(plain) if has_shifts => plain.patient_columns(&schema),
+            _ => self.patient_columns(&schema),
+        };
         if !patients.is_empty() {
             // Every path to a patient depends on this, and inference has used up its samples.
-            let inference = tables.profile(request.rules().classifier, &mut |_, _| ())?;
+            let inference = tables.profile(&mut |_, _| ())?;
             match tables.decide(inference, &with_patients(&declared, &patients), None) {
                 Ok(again) => inferred = again,
                 // The comparison with the record then warns of the other patient key.
@@ -108,6 +116,9 @@ impl<'a> RecordFollower<'a> {
             let followed;
             (followed, restored) = self.restore(&inferred, &declared);
             (schema, findings) = inspect(&followed.with_assessments(&inferred), &restored.emptied);
+        }
+        if let Some(plain) = &plain {
+            schema = plain.restore(&schema);
         }
         let patients = patients
             .iter()
@@ -256,8 +267,7 @@ impl<'a> RecordFollower<'a> {
         (Schema::new(tables), restored)
     }
 
-    /// A smaller extract may have too few values to show what a column is. Other rules may know
-    /// better than the record.
+    /// A smaller extract may have too few values to show what a column is.
     fn restore_protection(
         &self,
         tables: &mut [Table],
@@ -266,10 +276,8 @@ impl<'a> RecordFollower<'a> {
     ) {
         let matches = TableMatches::new(self.record, tables).tables;
         let has_code_lists = tables.iter().any(|table| table.reference);
-        let rules = self.request.rules().version;
         for (table, found) in tables.iter_mut().zip(matches) {
-            let applies = |found: &TableMatch<'_>| found.is_certain && found.layout.rules == rules;
-            let Some(found) = found.filter(applies).filter(|_| !table.reference) else { continue };
+            let Some(found) = found.filter(|found| found.is_certain && !table.reference) else { continue };
             let entry = declared.table(&table.file);
             for (at, old) in found.columns.into_iter().enumerate() {
                 let column = &table.columns[at];

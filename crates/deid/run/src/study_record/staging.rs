@@ -9,9 +9,8 @@ use medveil_errors::message;
 
 use super::file::{Busy, hex};
 use super::history::StoredDelivery;
-use super::record::StoredRecord;
 use super::register::StartingState;
-use super::{StudyRecord, commit, differences, renamed, terms};
+use super::{StudyRecord, commit, renamed, terms, unrecorded_labels};
 use crate::error::DatasetError;
 use crate::request::{Request, RunOutcome};
 use crate::source::Sources;
@@ -31,6 +30,9 @@ impl StudyRecord {
         stage: &Stage,
         job: &Job<'_>,
     ) -> Result<RunOutcome, DatasetError> {
+        self.adopted =
+            unrecorded_labels::last_release(&self.record, request, stage.destination(), job)?;
+
         // A cluster has already written its parts in their place.
         let is_kept =
             |input: &PathBuf| input.is_file() || input.is_dir() || spool::given(input).is_some();
@@ -41,12 +43,8 @@ impl StudyRecord {
         self.turn = self.wait_for_turn(request, has_labels, job)?;
         let latest = StudyRecord::open(request).ok().flatten();
         if let Some(latest) = latest.filter(|latest| latest.record != self.record) {
-            let choices = self.choices(request, &outcome.released.receipt);
-            let differences = |record: &StoredRecord| differences::find(record, &choices);
-            let is_affected = request.rules().freezes_labels
-                || differences(&latest.record) != differences(&self.record);
-            if is_affected && can_repeat {
-                *self = StudyRecord { turn: self.turn.take(), ..latest };
+            if can_repeat {
+                *self = StudyRecord { turn: self.turn.take(), adopted: self.adopted.take(), ..latest };
                 withhold::clear(stage.path())?;
                 let sources = prepare::for_run(request, job)?;
                 outcome = self.deliver(request, (sources, true), stage.path(), job)?;
@@ -54,11 +52,9 @@ impl StudyRecord {
                 return Err(succession::stop(request, commit::overtaken()));
             }
         }
-        if request.rules().allows_increments {
-            let choices = self.choices(request, &outcome.released.receipt);
-            if let Some(reason) = renamed::removed_column(&self.record, &choices, request.plan) {
-                return Err(succession::stop(request, reason));
-            }
+        let choices = self.choices(request, &outcome.released.receipt);
+        if let Some(reason) = renamed::removed_column(&self.record, &choices, request.plan) {
+            return Err(succession::stop(request, reason));
         }
         if has_labels {
             self.check_recordable(request, stage, &outcome.released.receipt)?;
@@ -86,7 +82,7 @@ impl StudyRecord {
                 && self.earlier.iter().all(|named| named.release != last.delivery.release)
         };
         let last = self.record.history.entries.last().filter(may_be_replaced).cloned();
-        if let Some(last) = last.filter(|_| can_repeat && request.rules().freezes_labels) {
+        if let Some(last) = last.filter(|_| can_repeat) {
             let outcome = self.attempt(request, (sources, true), folder, job)?;
             let entry = self.entry(request, &outcome);
             if entry.repeats(&last) || last.delivery.draft && entry.input_root == last.input_root {
@@ -105,8 +101,9 @@ impl StudyRecord {
         folder: &Path,
         job: &Job<'_>,
     ) -> Result<RunOutcome, DatasetError> {
+        let releases = [request.earlier, self.adopted.as_slice()].concat();
         self.start =
-            StartingState::new((&self.record, self.file.as_ref()), replaces, request, job)?;
+            StartingState::new((&self.record, self.file.as_ref()), &releases, replaces, request, job)?;
         self.start.input_bytes = input_bytes(&sources);
         let study = request.study.clone().following(self.record.precedent(request, &sources.files));
         let study = study.with_register(Some(self.start.register.clone()));

@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use medveil_deid_core::delivery::{DeliveryTerms, Exports};
+use medveil_deid_core::delivery::DeliveryTerms;
 use medveil_deid_core::input;
-use medveil_deid_core::rules::assumes_complete_exports;
 use medveil_errors::message;
 
 use super::file::RecordFile;
@@ -14,14 +13,6 @@ use super::record::StoredRecord;
 use crate::error::DatasetError;
 use crate::request::Request;
 use crate::succession::{lost_register, stop};
-
-impl StoredRecord {
-    /// What the study's exports hold, if that is known.
-    pub(super) fn exports(&self) -> Option<Exports> {
-        let was_assumed = self.plans.iter().any(|plan| assumes_complete_exports(plan.rules));
-        self.history.exports.or(was_assumed.then_some(Exports::Complete))
-    }
-}
 
 /// The lines of a file of withdrawn patients.
 pub fn read_withdrawals(path: &Path) -> Result<Vec<String>, DatasetError> {
@@ -49,23 +40,10 @@ pub(super) fn resolve(
         );
         return Err(stop(request, reason));
     }
-    let terms = DeliveryTerms {
-        exports: given.exports.or(record.exports()),
+    Ok(DeliveryTerms {
+        exports: given.exports.or(record.history.exports),
         withdrawn: &(&earlier - &given.reinstated) | &given.withdrawn,
         newly_withdrawn: &given.withdrawn - &earlier,
         reinstated: &given.reinstated & &earlier,
-    };
-
-    let rules = request.rules();
-    let would_delete = rules.freezes_labels && terms.exports == Some(Exports::Increments);
-    if !rules.allows_increments && (would_delete || !terms.withdrawn.is_empty()) {
-        let reason = message!(
-            "study.withdrawn",
-            "this plan knows neither increments nor withdrawals; use one with rules 6, such as \
-             `research-cohort@6`",
-            "该方案不支持增量交付和撤回清单；请改用规则版本为 6 的方案，如 `research-cohort@6`"
-        );
-        return Err(stop(request, reason));
-    }
-    Ok(terms)
+    })
 }

@@ -10,7 +10,6 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
-use medveil_deid_core::rules::Rules;
 use medveil_errors::message;
 use medveil_schema::{Schema, Table};
 use medveil_table::register::{LabelColumn, Register, Shown};
@@ -32,7 +31,7 @@ pub(crate) fn read_receipt(folder: &Path) -> Option<Receipt> {
 
 /// What the release in a folder shows. The caller must verify it.
 pub(crate) fn read(folder: &Path, receipt: &Receipt, job: &Job<'_>) -> Shown {
-    let plan = receipt.plan().ok();
+    let plan = receipt.plan().ok().filter(|_| receipt.has_cumulative_classes());
     read_files((folder, &receipt.files), &receipt.schema().unwrap_or_default(), plan.as_ref(), job)
 }
 
@@ -43,9 +42,7 @@ fn read_files(
     job: &Job<'_>,
 ) -> Shown {
     let mut shown = Shown::default();
-    shown.joins_classes = plan.is_some_and(|plan| {
-        Rules::of_plan(plan).allows_increments && LocalRecoding::frozen_class_size(plan).is_some()
-    });
+    shown.joins_classes = plan.and_then(LocalRecoding::frozen_class_size).is_some();
     for file in files.iter().filter(|file| is_inside(&file.path)) {
         let lacks_labels = match Format::described(&file.format) {
             Some(format) if format.table().is_none() => false,

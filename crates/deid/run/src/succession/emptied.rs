@@ -21,7 +21,7 @@ impl Succession {
         schema: &Schema,
     ) -> Result<Tightening, TableError> {
         let earlier = &mut self.before.memory.emptied;
-        if earlier.is_empty() || !self.is_cumulative {
+        if earlier.is_empty() || !self.is_delivery {
             return Ok(first);
         }
         if has_nearly_all(tables, &self.before.roll)? {

@@ -1,7 +1,7 @@
 //! The errors and warnings of a run that continues a study.
 
 use medveil_deid_core::delivery::DeliveryCounts;
-use medveil_errors::{Message, io_error, message, phrase};
+use medveil_errors::{Message, message, phrase};
 
 use crate::error::DatasetError;
 use crate::request::Request;
@@ -9,8 +9,7 @@ use crate::request::Request;
 /// The error of a run that cannot be its study's next delivery.
 pub(crate) fn stop(request: &Request<'_>, reason: Message) -> DatasetError {
     let study = request.study.id().escape_debug().to_string();
-    let file = phrase!("study `{study}`", "研究 `{study}`").into();
-    DatasetError::File { file, error: io_error(reason) }
+    DatasetError::Study(message!(reason, "study `{study}`: {reason}", "研究 `{study}`：{reason}"))
 }
 
 pub(crate) fn lost_register(request: &Request<'_>) -> DatasetError {

@@ -51,8 +51,6 @@ pub(crate) struct Succession {
     roll: Roll,
     /// The patients of the records that the plan leaves out.
     dropped: BTreeSet<u64>,
-    /// Whether the rules carry classes and risks on from earlier deliveries.
-    is_cumulative: bool,
     recodes: bool,
     coverage: Coverage,
     /// The study's categories with those of this export, and the columns that disagree.
@@ -68,14 +66,13 @@ pub(crate) struct Succession {
 impl Succession {
     pub(crate) fn new(request: &Request<'_>) -> Result<Succession, DatasetError> {
         let sealed = request.study.register();
-        if !request.rules().freezes_labels || sealed.is_none() && request.earlier.is_empty() {
+        if sealed.is_none() && request.earlier.is_empty() {
             return Ok(Succession::default());
         }
         let before = sealed.cloned().unwrap_or_default().open::<Register>(request.study);
         let before = before.ok_or_else(|| lost_register(request))?;
         let mut succession = Succession {
             is_delivery: true,
-            is_cumulative: request.rules().allows_increments,
             recodes: recodes(request.plan),
             spellings: before.memory.spellings.clone(),
             before,
@@ -137,7 +134,7 @@ impl Succession {
         tables: &[Observations],
         plan: &Plan,
     ) -> Result<(), TableError> {
-        if self.is_cumulative && LocalRecoding::frozen_class_size(plan).is_some() {
+        if self.is_delivery && LocalRecoding::frozen_class_size(plan).is_some() {
             self.compare_categories(&Observations::categories(tables)?);
         }
         Ok(())
@@ -145,7 +142,7 @@ impl Succession {
 
     /// A cluster tells the categories with each recoding, and only the first telling counts.
     pub(crate) fn compare_categories(&mut self, columns: &[CategoryColumn]) {
-        if self.is_cumulative && !self.has_compared_categories && !columns.is_empty() {
+        if self.is_delivery && !self.has_compared_categories && !columns.is_empty() {
             self.categories = self.spellings.add(columns);
             self.has_compared_categories = true;
         }
@@ -235,13 +232,12 @@ impl Succession {
     pub(crate) fn inform(&self, linker: &mut Linker) {
         let memory = &self.before.memory;
         match self.continued_labels() {
-            Some(labels) if self.is_cumulative => {
+            Some(labels) => {
                 let membership = labels.memberships();
                 linker.set_earlier_disclosures(memory.risk.has_disclosures());
                 linker.add_deliveries(|id| membership(id).or(Some(memory.arrival(id))));
             }
-            Some(labels) => linker.add_deliveries(labels.arrivals()),
-            None if self.is_cumulative && !self.recodes && !memory.is_empty() => {
+            None if !self.recodes && !memory.is_empty() => {
                 linker.add_deliveries(|id| Some(memory.arrival(id)));
             }
             None => {}
@@ -250,7 +246,7 @@ impl Succession {
 
     /// Notes what the measure of the written release has seen.
     pub(crate) fn note_coverage(&mut self, linker: &Linker) {
-        if self.is_cumulative {
+        if self.is_delivery {
             self.coverage = linker.coverage();
         }
     }
@@ -261,7 +257,7 @@ impl Succession {
         let is_afresh = self.labels() == Labels::Afresh;
         let words = messages::scope(is_complete(request), is_afresh, covers_all).into();
         let is_continued = is_named(request) || self.continued_labels().is_some();
-        (self.is_cumulative && is_continued && self.before.deliveries > 0)
+        (is_continued && self.before.deliveries > 0)
             .then_some(Warning { code: Warning::DELIVERY, words })
     }
 
@@ -362,11 +358,11 @@ impl Succession {
     ) -> StudyMemory {
         let mut memory = std::mem::take(&mut self.before.memory);
         // Without a name, only frozen labels show that two runs are about the same patients.
-        if !self.is_cumulative || !is_named(request) && labelling.labels.is_empty() {
+        if !is_named(request) && labelling.labels.is_empty() {
             return memory;
         }
         if memory.is_empty() {
-            // A record that is rebuilt, or was begun under earlier rules, has only its roll.
+            // A record that is rebuilt, or was begun by an earlier program, has only its roll.
             memory.admit(&self.before.roll, 0);
         }
         let attendance = Attendance {

@@ -111,8 +111,7 @@ impl Turnover {
 
 /// Whether the export has all of the study's patients. A custodian selects them itself.
 pub(super) fn is_complete(request: &Request<'_>) -> bool {
-    !request.rules().allows_increments
-        || request.is_partial()
+    request.is_partial()
         || request.study.delivery_terms().exports == Some(Exports::Complete)
 }
 

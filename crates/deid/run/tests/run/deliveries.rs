@@ -8,7 +8,7 @@ use medveil_deid_core::delivery::{Exports, Labels};
 use medveil_deid_core::detect::Language;
 use medveil_report::{Verdict, Warning};
 use medveil_run::{
-    Delivery, Released, Rerun, Run, RunOptions, StudyHistory, deidentify, deidentify_with_outcome,
+    Delivery, Released, Rerun, Run, RunOptions, StudyHistory, deidentify, deidentify_and_approve,
     deliver_trial, key_file, trial_delivery, verify,
 };
 use medveil_table::Job;
@@ -128,7 +128,7 @@ fn labels_stay_while_patients_come_leave_and_are_corrected() {
         (Run::new(plan(PLAN), hospital.options()).unwrap(), AtomicBool::new(false));
     let request = run.request(&inputs, Language::En).unwrap();
     let (out, job) = (hospital.path("d"), runs::job(&cancelled));
-    let few = deidentify_with_outcome(&request, &out, false, &job, &mut |_, _| Ok(())).unwrap();
+    let few = deidentify_and_approve(&request, &out, false, &job, &mut |_, _| Ok(())).unwrap();
     let notices = warnings(&few.released, Warning::STUDY_RECORD);
     assert!(notices.contains("check that the export is complete"));
     let found = hospital.overlay(&["a", "b", "c", "d"]);
@@ -142,18 +142,6 @@ fn labels_stay_while_patients_come_leave_and_are_corrected() {
     hospital.prove_with_record("c");
     hospital.forget();
     hospital.prove("c");
-}
-
-#[test]
-fn under_rules_5_a_single_newcomer_waits_in_every_table() {
-    let hospital = Hospital::new();
-    for (name, patients) in [("a", 60), ("b", 61)] {
-        hospital
-            .try_release(name, &export(0..patients), plan("research-cohort@5"), hospital.options())
-            .unwrap();
-    }
-    assert_eq!(hospital.counts(), [60, 0, 1, 0, 0]);
-    assert_eq!(hospital.rows("b/visits.csv", &[0]), hospital.rows("a/visits.csv", &[0]));
 }
 
 #[test]
@@ -254,7 +242,7 @@ fn a_lost_record_stops_the_run_until_the_deliveries_rebuild_it() {
 }
 
 #[test]
-fn an_older_study_is_warned_and_moves_over_with_its_last_labels() {
+fn a_study_keeps_the_text_of_its_plan_and_its_labels_when_it_moves_to_another() {
     let hospital = Hospital::new();
     hospital
         .try_release("a", &export(0..40), plan("research-cohort@4"), hospital.options())
@@ -262,13 +250,11 @@ fn an_older_study_is_warned_and_moves_over_with_its_last_labels() {
     let followed = hospital.options().earlier_version(&plan(PLAN)).unwrap();
     let second = hospital.try_release("b", &export(0..52), followed, hospital.options()).unwrap();
     let warned = warnings(&second, Warning::STUDY_RECORD);
-    assert!(warned.contains("can break k") && warned.contains("@6 --earlier"), "{warned}");
-    hospital.deliver_with("c", &export(1..64), hospital.after("b"));
+    assert!(warned.contains("name research-cohort@6") && !warned.contains("break k"), "{warned}");
+    hospital.deliver("c", &export(1..64));
     assert!(hospital.options().earlier_version(&plan(PLAN)).is_none());
-    hospital.deliver("d", &export(1..76));
-    hospital.overlay(&["b", "c", "d"]);
-    // The first release still has other labels.
-    assert_eq!(hospital.last().counts.unwrap().labels, Labels::Afresh);
+    hospital.overlay(&["a", "b", "c"]);
+    assert_eq!(hospital.last().counts.unwrap().labels, Labels::Frozen);
     hospital.prove_with_record("c");
 }
 
@@ -372,8 +358,10 @@ fn emptying_a_column_that_the_recipient_has_states_the_risk_with_it() {
         let run = Run::new(plan(PLAN), hospital.options()).unwrap();
         let request = run.request(&inputs, Language::En).unwrap();
         let (folder, stop) = (hospital.path("second"), AtomicBool::new(false));
-        let second = deidentify(&request, &folder, false, &runs::job(&stop)).unwrap();
-        let grades = request.study.measurement().unwrap().grades;
+        let outcome =
+            deidentify_and_approve(&request, &folder, false, &runs::job(&stop), &mut |_, _| Ok(()))
+                .unwrap();
+        let (second, grades) = (outcome.released, outcome.measurement.grades);
         assert_eq!(grades.iter().all(|grade| grade.guess > 0.2), was_delivered, "{grades:?}");
         let tables = second.report.files.iter().flat_map(|file| &file.assessment);
         assert!(tables.flat_map(|table| &table.found).all(|found| found.guess >= grades[0].guess));

@@ -7,12 +7,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::detect::Language;
+use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::receipt::Receipt;
-use medveil_deid_core::rules::stating_rules;
 use medveil_deid_core::study::MasterKey;
+use medveil_errors::Message;
 use medveil_report::Warning;
-use medveil_run::{DatasetError, Released, Run, RunOptions, deidentify, deidentify_and_deliver};
+use medveil_run::{DatasetError, Released, Run, RunOptions, deidentify, deidentify_and_approve};
 use medveil_schema::Schema;
 use medveil_table::Job;
 
@@ -24,18 +25,18 @@ const PLAN: &str = "hipaa-limited-data-set";
 pub(crate) type Input = (&'static str, String);
 
 /// A folder with a key, and a plan. The release `NAME` is made of `NAME.in`.
-pub(crate) struct Hospital(tempfile::TempDir, &'static str);
+pub(crate) struct Hospital(tempfile::TempDir, fn() -> Plan);
 
 impl Hospital {
     pub(crate) fn new() -> Hospital {
-        let hospital = Hospital(tempfile::tempdir().unwrap(), PLAN);
+        let hospital = Hospital(tempfile::tempdir().unwrap(), || plan(PLAN));
         hospital.set_key(7);
         hospital
     }
 
     /// With a plan that removes the days that many patients share.
     fn hiding_shifts() -> Hospital {
-        Hospital(Hospital::new().0, "hipaa-limited-data-set@4")
+        Hospital(Hospital::new().0, plan_with_secret_shifts)
     }
 
     fn set_key(&self, byte: u8) {
@@ -80,7 +81,7 @@ impl Hospital {
 
     /// Returns the warnings that the release does not join.
     fn release_with(&self, name: &str, files: &[Input], options: RunOptions) -> String {
-        differences(&self.try_release(name, files, plan(self.1), options).unwrap())
+        differences(&self.try_release(name, files, self.1(), options).unwrap())
     }
 
     fn release(&self, name: &str, files: &[Input]) -> String {
@@ -120,6 +121,12 @@ impl Hospital {
 
 pub(crate) fn plan(name: &str) -> Plan {
     Plan::from_toml(builtin::text(name).unwrap()).unwrap()
+}
+
+/// Its limit on the risk holds only while the recipient does not know the shifts.
+fn plan_with_secret_shifts() -> Plan {
+    let limit = "[privacy]\nmax-risk = 1.0\nsearch = false\n";
+    Plan::from_toml(&builtin::text(PLAN).unwrap().replace("[privacy]\n", limit)).unwrap()
 }
 
 pub(crate) fn warnings(released: &Released, code: &str) -> String {
@@ -182,25 +189,23 @@ fn exits(header: &str, alive: u32) -> [Input; 1] {
 
 #[test]
 fn a_closing_day_stays_removed_in_a_release_with_few_patients_on_it() {
-    for name in ["hipaa-limited-data-set@3", "hipaa-limited-data-set@4"] {
-        let hospital = Hospital::new();
+let hospital = Hospital::hiding_shifts();
         let removed = |release: &str, files: &[Input], options: RunOptions| {
-            hospital.try_release(release, files, plan(name), options).unwrap();
+            hospital.try_release(release, files, hospital.1(), options).unwrap();
             hospital.prove(release);
             let rows = hospital.rows(&format!("{release}/exits.csv"), &[0, 3]);
             rows.iter().filter(|row| row[1].is_empty()).count()
         };
         let later = exits("EXIT_DATE", 2);
-        assert_eq!(removed("first", &exits("exit_date", 8), hospital.options()), 8, "{name}");
-        assert_eq!(removed("second", &later, hospital.options()), 2, "{name}");
-        assert_eq!(removed("renamed", &exits("last_date", 1), hospital.options()), 1, "{name}");
+        assert_eq!(removed("first", &exits("exit_date", 8), hospital.options()), 8);
+        assert_eq!(removed("second", &later, hospital.options()), 2);
+        assert_eq!(removed("renamed", &exits("last_date", 1), hospital.options()), 1);
         for file in [hospital.record(), hospital.path("second/receipt.json")] {
-            assert!(!fs::read_to_string(file).unwrap().contains("2024-12-31"), "{name}");
+            assert!(!fs::read_to_string(file).unwrap().contains("2024-12-31"));
         }
         hospital.forget();
-        assert_eq!(removed("alone", &later, hospital.options()), 0, "{name}");
-        assert_eq!(removed("rebuilt", &later, hospital.after("first")), 2, "{name}");
-    }
+        assert_eq!(removed("alone", &later, hospital.options()), 0);
+        assert_eq!(removed("rebuilt", &later, hospital.after("first")), 2);
 }
 
 #[test]
@@ -223,7 +228,7 @@ fn a_closing_day_is_recognised_as_a_day_number_of_sas() {
     let row = |at| format!("P73{at:03},{},{},{}", at % 2, 23_040 + at, 23_752 - 11 * at);
     let later = [table("exits.csv", "patient_id,status,entry_date,exit_date", row)];
     let released =
-        hospital.try_release("second", &later, plan(hospital.1), hospital.options()).unwrap();
+        hospital.try_release("second", &later, hospital.1(), hospital.options()).unwrap();
     hospital.prove("second");
     let rows = hospital.rows("second/exits.csv", &[0, 3]);
     assert_eq!(rows.iter().filter(|row| row[1].is_empty()).count(), 1);
@@ -289,7 +294,7 @@ fn the_question_about_a_new_column_stays_open_until_it_is_answered() {
     let (hospital, later) = (Hospital::hiding_shifts(), follow_up(&["pulse", "exit_date"], 2));
     hospital.release("first", &follow_up(&["exit_date"], 14));
     let release = |name: &str, options: RunOptions| {
-        let released = hospital.try_release(name, &later, plan(hospital.1), options).unwrap();
+        let released = hospital.try_release(name, &later, hospital.1(), options).unwrap();
         let is_asked = warnings(&released, Warning::QUESTION).contains("exits.pulse");
         (is_asked, hospital.rows(&format!("{name}/exits.csv"), &[2]).len())
     };
@@ -297,7 +302,7 @@ fn the_question_about_a_new_column_stays_open_until_it_is_answered() {
     assert_eq!(release("again", hospital.options()), (true, 1));
 
     let inputs = hospital.write("review", &later);
-    let run = Run::new(plan(hospital.1), hospital.options()).unwrap();
+    let run = Run::new(hospital.1(), hospital.options()).unwrap();
     let request = run.request(&inputs, Language::En).unwrap();
     let questions = medveil_run::questions(&request, &runs::job(&AtomicBool::new(false))).unwrap();
     let mut options = hospital.options();
@@ -426,7 +431,7 @@ fn plans_follow_the_version_of_the_study_and_another_plan_is_named() {
     assert_eq!(release("b", edited("name = \"hipaa", "name = \"our")), "");
     assert_eq!(hospital.segments("b"), hospital.segments("a"));
     hospital.prove("b");
-    assert!(release("c", plan(PLAN)).contains("patients with several numbers"));
+    assert_eq!(release("c", plan(PLAN)), "");
     assert!(hospital.options().earlier_version(&plan(PLAN)).is_none());
     let shorter = edited("\"shift-date\"", "{ shift-date = { max-days = 30 } }");
     assert!(release("d", shorter).contains("date shifts differ"));
@@ -438,23 +443,37 @@ fn an_own_plan_keeps_the_pseudonyms_of_a_receipt_of_0_2() {
         |text: &str| Plan::from_toml(&text.replace("name = \"hipaa", "name = \"our")).unwrap();
     let (hospital, text) = (Hospital::new(), builtin::text(&format!("{PLAN}@2")).unwrap());
     let release = |name, plan, options| hospital.try_release(name, &[messages()], plan, options);
-    // That version gave this release under a plan that states no rules.
-    let made = release("a", own(&stating_rules(text)), hospital.options()).unwrap().receipt;
-    let (plan, plan_sha256) = (own(text).to_json(), own(text).digest());
+    // That version linked no numbers, and its receipt does not say so.
+    let unlinked = Precedent { unlinked: true, ..Precedent::default() };
+    let study = runs::study(&own(text), "heart").following(unlinked);
+    let (inputs, cancelled) = (hospital.write("a", &[messages()]), AtomicBool::new(false));
+    let (out, job) = (hospital.path("a"), runs::job(&cancelled));
+    let mut made = runs::release_for(&own(text), &study, [1; 32], &inputs, &out, &job).receipt;
+    made.utility["adt.hl7"].as_object_mut().unwrap().remove("precedent").unwrap();
     let engine = "medveil 0.2.0".to_owned();
-    let mut receipt = Receipt { engine, plan, plan_sha256, mac: [0; 32], ..made };
+    let mut receipt = Receipt { engine, mac: [0; 32], ..made };
     let mut json = serde_json::to_value(&receipt).unwrap();
     json.sort_all_objects();
-    let study = runs::study(&own(text), "heart");
     receipt.mac = study.prf(&["receipt"]).tag(&[json.to_string().as_bytes()]);
     fs::write(hospital.path("a/receipt.json"), receipt.to_text()).unwrap();
 
-    hospital.forget();
     assert_eq!(differences(&release("b", own(text), hospital.after("a")).unwrap()), "");
     assert_eq!(hospital.segments("b"), hospital.segments("a"));
+    release("recorded", own(text), hospital.options()).unwrap();
+    assert_eq!(hospital.segments("recorded"), hospital.segments("a"));
     hospital.forget();
     release("c", own(text), hospital.options()).unwrap();
     assert_ne!(hospital.segments("c"), hospital.segments("a"));
+}
+
+#[test]
+fn an_old_plan_without_a_record_names_the_step_that_continues_its_study() {
+    let (hospital, old) = (Hospital::new(), format!("{PLAN}@2"));
+    let notices = ["a", "b"].map(|name| {
+        let released = hospital.try_release(name, &[labs()], plan(&old), hospital.options());
+        warnings(&released.unwrap(), Warning::STUDY_RECORD).contains("run again with --earlier")
+    });
+    assert_eq!(notices, [true, false]);
 }
 
 #[test]
@@ -465,7 +484,7 @@ fn a_damaged_record_is_refused_until_it_is_rebuilt() {
     fs::write(&path, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
     assert_eq!(hospital.release("saved-by-an-editor", &files), "");
     for damaged in
-        [&text[..200], "", &text.replace("patientid", "mrn"), &text.replace("-v3", "-v4")]
+        [&text[..200], "", &text.replace("patientid", "mrn"), &text.replace("-v4", "-v5")]
     {
         fs::write(&path, damaged).unwrap();
         let error =
@@ -500,8 +519,8 @@ fn failed_runs_and_trials_record_nothing() {
     let (inputs, cancelled) = (hospital.write("a", &[labs()]), AtomicBool::new(false));
     let run = Run::new(plan(PLAN), hospital.options()).unwrap();
     let (request, job) = (run.request(&inputs, Language::En).unwrap(), runs::job(&cancelled));
-    let refuse = &mut |_: &_, _: &_| Err("no".to_owned());
-    assert!(deidentify_and_deliver(&request, &hospital.path("a"), false, &job, refuse).is_err());
+    let refuse = &mut |_: &_, _: &_| Err(Message::verbatim("no"));
+    assert!(deidentify_and_approve(&request, &hospital.path("a"), false, &job, refuse).is_err());
     assert!(!hospital.path("key.studies").exists());
 
     for name in ["b", "c"] {
@@ -546,17 +565,3 @@ fn records_beside_a_key_among_the_data_are_no_input() {
     assert_eq!(release(), release());
 }
 
-#[test]
-fn visits_keep_their_pseudonyms_when_later_rules_find_a_reference_to_them() {
-    let visit = |at| format!("{at},P73{at:03},2024-05-{at:02}");
-    let files = [
-        table("ward_prescription_record.csv", "id,patient_id,visit_date", visit),
-        table("items.csv", "prescription_id,dose", |at| format!("{},{at}.5", 1 + at / 2)),
-    ];
-    let released = [format!("{PLAN}@3"), PLAN.to_owned()].map(|name| {
-        let hospital = Hospital::new();
-        hospital.try_release("a", &files, plan(&name), hospital.options()).unwrap();
-        hospital.rows(&format!("a/{}", files[0].0), &[0, 1, 2])
-    });
-    assert_eq!(released[0], released[1]);
-}

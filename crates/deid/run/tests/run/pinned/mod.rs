@@ -1,21 +1,18 @@
-//! Released plans keep their results: the releases of a generated corpus are pinned by digest.
+//! An engine's name stands for its results: the releases of a generated corpus are pinned by digest.
 //!
-//! The digests in `tests/pinned` come from released programs, not from this code: 0.3.0 for plans
-//! up to version 5, and 0.4.0 for version 6. To pin another input or plan, set `MEDVEIL_PIN_WITH`
-//! to the path of the released program and run these tests.
-//! Ages depend on the year, so that program must see a clock in 2026, as under `faketime`.
+//! A correction changes them. Raise `ENGINE`, read the differences, and run these tests with
+//! `MEDVEIL_WRITE_DOCS=1`, which pins the results under the new name.
 
 pub mod corpus;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::{Plan, builtin};
-use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::receipt::{ENGINE, Receipt};
 use medveil_deid_core::study::{MasterKey, RecordPlace, Study};
 use medveil_run::{DatasetError, Request, deidentify};
 use parquet::file::reader::SerializedFileReader;
@@ -24,28 +21,7 @@ use sha2::{Digest, Sha256};
 
 use crate::common::runs;
 
-const PLANS: [&str; 27] = [
-    "hipaa-safe-harbor@1",
-    "hipaa-safe-harbor@2",
-    "hipaa-safe-harbor@3",
-    "hipaa-limited-data-set@2",
-    "hipaa-limited-data-set@3",
-    "gbt-37964-controlled@2",
-    "gbt-37964-controlled@3",
-    "gbt-37964-public@3",
-    "diabetes-research@3",
-    "hipaa-safe-harbor@4",
-    "hipaa-limited-data-set@4",
-    "gbt-37964-controlled@4",
-    "gbt-37964-public@4",
-    "diabetes-research@4",
-    "research-cohort@4",
-    "hipaa-safe-harbor@5",
-    "hipaa-limited-data-set@5",
-    "gbt-37964-controlled@5",
-    "gbt-37964-public@5",
-    "diabetes-research@5",
-    "research-cohort@5",
+const PLANS: [&str; 6] = [
     "hipaa-safe-harbor@6",
     "hipaa-limited-data-set@6",
     "gbt-37964-controlled@6",
@@ -102,25 +78,22 @@ fn assert_pinned(name: &str, generate: impl Fn(&Path)) {
     let raw = folder.path().join("raw");
     fs::create_dir(&raw).unwrap();
     generate(&raw);
-    let program = std::env::var_os("MEDVEIL_PIN_WITH").map(PathBuf::from);
-    let mut found = String::new();
+    let mut found = format!("{ENGINE}\n");
     for plan in PLANS {
         let out = folder.path().join(plan);
-        let is_released = match &program {
-            Some(program) => release_with(program, plan, &raw, &out),
-            None => release(plan, &raw, &out),
-        };
+        let is_released = release(plan, &raw, &out);
         let parts = if is_released { digests(&out) } else { BTreeMap::new() };
         found.extend(parts.iter().map(|(part, digest)| format!("{plan} {part} {digest}\n")));
         found.extend((!is_released).then(|| format!("{plan} refused\n")));
     }
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/pinned/{name}.txt"));
-    if program.is_some() {
+    let is_new_engine = fs::read_to_string(&path).unwrap().lines().next() != Some(ENGINE);
+    if is_new_engine && std::env::var_os("MEDVEIL_WRITE_DOCS").is_some() {
         fs::write(&path, &found).unwrap();
     }
     let pinned = fs::read_to_string(&path).unwrap();
     let changed: Vec<&str> = found.lines().filter(|line| !pinned.contains(line)).collect();
-    assert!(changed.is_empty(), "released results have changed to:\n{}", changed.join("\n"));
+    assert!(changed.is_empty(), "raise `ENGINE`; the results have changed to:\n{}", changed.join("\n"));
     assert_eq!(found, pinned);
 }
 
@@ -145,13 +118,6 @@ fn release(plan: &str, raw: &Path, out: &Path) -> bool {
         Err(DatasetError::Refused { .. } | DatasetError::Table { .. }) => false,
         outcome => outcome.map(|_| true).unwrap(),
     }
-}
-
-fn release_with(program: &Path, plan: &str, raw: &Path, out: &Path) -> bool {
-    let mut command = Command::new(program);
-    command.args(["deid", "--lang", "en", "--study", STUDY, "--plan", plan]);
-    command.arg(raw).arg("--key").arg(key_file(out)).arg("--out").arg(out);
-    command.output().unwrap().status.success()
 }
 
 /// Each release has a key file of its own, so that none follows the study record of another.
