@@ -1,87 +1,62 @@
-//! De-identification of tables: detect, plan, transform, assess, prove.
+//! De-identifies medical data: tables, FHIR, HL7 v2, DICOM and notes.
 //!
-//! **For users:** with `medveil-clinical`, this is the way to de-identify data from Rust.
+//! **For users** who de-identify data from Rust. It makes the same releases as `medveil deid`, and
+//! either can continue the other's studies.
 //!
-//! The result depends only on the data, the [plan], the [key and the study](study), and the seed.
-//! The same inputs give the same bytes on every machine, so that a [receipt] can be proved.
-//!
-//! This crate is a facade: it re-exports `medveil-deid-core`, `medveil-table` and `medveil-report`
-//! under stable paths. The modules, in the order of the work:
-//!
-//! - [`detect`] finds the [`kind`] of each column. [`code`] reads identifiers and codes.
-//! - [`plan`] reads the rules, and [`action`] has one module for each action. [`fhirpath`] is the
-//!   syntax of their paths and conditions.
-//! - [`study`] has the keys, [`codes`] the pseudonyms that were drawn at random, and
-//!   [`linked_codes`] those that hospitals share.
-//! - [`extract`] has the schema of a run's whole input.
-//! - [`known_list`] has people whom `clean-text` must find in any text.
-//! - [`decisions`] explains what `clean-text` did to a text.
-//! - [`table`] reads and writes CSV and Parquet. [`pipeline`] spreads the work over threads.
-//! - [`search`] chooses among the levels of each [`hierarchy`], by a privacy [`model`] and a
-//!   [`metric`].
-//! - [`assess`], [`risk`] and [`utility`] measure a release. [`report`] prints the results.
-//! - [`receipt`] binds input, plan and output by their [`merkle`] roots.
-//!
-//! [`cell`] has the types for a single value. [`reidentify`] turns reversible pseudonyms back into
-//! values, for those who may.
-//!
-//! # A table in memory
+//! A [`Plan`] says what happens to each kind of value. A [`Study`] applies it under the hospital's
+//! key, so that a patient has the same pseudonym, date shift and labels in every [`Release`] to one
+//! recipient. Each release has a receipt, which anybody can [`verify`].
 //!
 //! ```
-//! use std::{num::NonZeroUsize, sync::atomic::AtomicBool};
+//! use medveil_deid::{Plan, Study, Verdict, create_key, verify};
 //!
-//! use medveil_deid::plan::Plan;
-//! use medveil_deid::study::{MasterKey, Study, Suite};
-//! use medveil_deid::table::{FileKeys, Hints, Job, Protection, deidentify_csv};
-//!
-//! let visits = "patient_id,name,sex,seen\nP1,Ada Brook,F,2024-03-05\nP1,Ada Brook,F,2024-03-09\n";
-//! let plan = Plan::from_toml(
-//!     r#"
-//!     plan = { name = "follow-up", version = 1, release-model = "controlled", order = "source" }
-//!     rule = [
-//!         { match = { column = "patient_id" }, action = "pseudonymize" },
-//!         { match = { column = "seen" }, action = "shift-date" },
-//!         { match = { column = "sex" }, action = "keep" },
-//!     ]
-//!     "#,
+//! # let folder = tempfile::tempdir()?;
+//! # std::env::set_current_dir(&folder)?;
+//! std::fs::write(
+//!     "visits.csv",
+//!     "patient_id,name,visit_date,glucose\n\
+//!      P100231,Ada Brook,2024-03-05,6.1\n\
+//!      P100232,Ben Clark,2024-04-11,5.4\n",
 //! )?;
-//! // A real key is random, and kept: it is 32 bytes that link the release to the patients.
-//! let study = Study::new(&MasterKey::from_bytes([7; 32]), "diabetes", Suite::International, None);
-//! let keys = FileKeys {
-//!     input_leaves: study.prf(&["input", "visits"]),
-//!     output_leaves: study.prf(&["output", "visits"]),
-//!     noise: study.noise("visits"),
-//!     kinds: None,
-//! };
-//! let job = Job {
-//!     threads: NonZeroUsize::MIN,
-//!     memory: 64 << 20,
-//!     max_record: 1 << 20,
-//!     hints: Hints::default(),
-//!     cancelled: &AtomicBool::new(false),
-//!     progress: &|_bytes| {},
-//! };
-//! let (input, protection) = (visits.as_bytes(), Protection::default());
-//! let mut released = Vec::new();
-//! let outcome =
-//!     deidentify_csv(input, None, &mut released, &plan, &study, &keys, protection, &job)?;
 //!
-//! let released = String::from_utf8(released)?;
-//! assert!(!released.contains("P1") && !released.contains("Brook"));
-//! assert_eq!(outcome.output.records, 2);
+//! // The key links releases to patients. Keep it, and the folder `hospital.key.studies`.
+//! create_key("hospital.key")?;
+//! let plan = Plan::built_in("hipaa-limited-data-set")?;
+//! let release = Study::new("diabetes", "hospital.key", plan).deliver(["visits.csv"], "release")?;
+//!
+//! let visits = std::fs::read_to_string("release/visits.csv")?;
+//! assert!(visits.contains("6.1") && !visits.contains("P100231") && !visits.contains("Brook"));
+//! assert_eq!(release.files()[0].records_out, 2);
+//! assert_eq!(verify("release")?, Verdict::Holds);
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! Whole runs over files, with their receipt and report, are in `medveil_clinical::dataset`.
+//! Medveil guesses what each column holds. A release is a [draft](Release::is_draft) until a person
+//! has confirmed those guesses with `medveil review`, and the study has that
+//! [dictionary](Study::with_dictionary).
 
-pub use medveil_deid_core::input;
-#[doc(inline)]
-pub use medveil_deid_core::{
-    action, assess, cell, code, codes, decisions, detect, extract, fhirpath, hierarchy,
-    image_review, kind, known_list, linked_codes, merkle, metric, model, pipeline, plan, receipt,
-    reidentify, risk, search, study, utility,
-};
-#[doc(inline)]
-pub use medveil_report as report;
-#[doc(inline)]
-pub use medveil_table as table;
+mod error;
+mod job;
+mod plan;
+mod release;
+mod study;
+mod verdict;
+
+use std::path::Path;
+
+pub use medveil_deid_core::delivery::Exports;
+pub use medveil_errors::{Language, Message};
+
+pub use crate::error::Error;
+pub use crate::plan::Plan;
+pub use crate::release::{Release, ReleasedFile, Warning};
+pub use crate::study::Study;
+pub use crate::verdict::{Verdict, verify};
+
+/// Writes a new random key to a file that only its owner can read.
+///
+/// # Errors
+/// The file exists or cannot be written.
+pub fn create_key(path: impl AsRef<Path>) -> Result<(), Error> {
+    medveil_run::key_file::create(path.as_ref()).map_err(Error::invalid)
+}
