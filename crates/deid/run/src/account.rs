@@ -190,12 +190,10 @@ impl<'a> Account<'a> {
 
 /// Measures the patients of a format other than tables.
 pub(crate) fn assessor_of_patients(mut spec: Spec, request: &Request<'_>) -> Assessor {
-    if request.rules().keeps_values_true {
-        for column in &mut spec.columns {
-            action_on_attribute(request.plan, column.kind).clone_into(&mut column.action);
-        }
+    for column in &mut spec.columns {
+        action_on_attribute(request.plan, column.kind).clone_into(&mut column.action);
     }
-    Assessor::new(spec).under(request.rules())
+    Assessor::new(spec)
 }
 
 /// The action that explains a changed attribute. Where the rule for its kind changes nothing, a

@@ -19,7 +19,6 @@ use medveil_deid_core::metric::Metric;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::plan::Knows;
 use medveil_deid_core::search::{Attribute, Problem, Recoding};
-use medveil_deid_core::study::FIRST_DAY;
 use medveil_deid_core::utility::{Table as Columns, Workload, WorkloadReport};
 use medveil_deid_core::{hierarchy, utility};
 use medveil_errors::{Coded, message};
@@ -77,29 +76,9 @@ pub struct Table {
 /// memory.
 const MOST_VALUES: usize = 1_000_000;
 
-/// Counts a table. The patients are identified by the column that looks most like a patient's
-/// number. Ages are computed for [`FIRST_DAY`]; [`count_at`] takes the day of the run.
-///
-/// # Errors
-/// As [`count_at`].
-pub fn count(request: &Anonymization<'_>, job: &Job<'_>) -> Result<Table, DatasetError> {
-    count_by(request, None, job)
-}
-
-/// Counts a table. `subject` names the column that identifies the patients. Ages are computed for
-/// [`FIRST_DAY`].
-///
-/// # Errors
-/// As [`count_at`].
-pub fn count_by(
-    request: &Anonymization<'_>,
-    subject: Option<&str>,
-    job: &Job<'_>,
-) -> Result<Table, DatasetError> {
-    count_at(request, subject, FIRST_DAY, job)
-}
-
-/// Like [`count_by`]. Drafted hierarchies pool the births of all who are very old at `day`.
+/// Counts a table. `subject` names the column that identifies the patients; the default is the one
+/// that looks most like a patient's number. Drafted hierarchies pool the births of all who are very
+/// old at `day`.
 ///
 /// # Errors
 /// Faults of the table, of the hierarchies or of the named columns. Also a column that is not named
@@ -208,12 +187,13 @@ impl Table {
         job: &Job<'_>,
     ) -> Result<Recoded, DatasetError> {
         let failed = |error| DatasetError::File { file: out.display().to_string(), error };
+        let unusable = |reason| DatasetError::Unusable { file: out.display().to_string(), reason };
         if out.exists() && !overwrite {
-            return Err(failed(std::io::Error::other(message!(
+            return Err(unusable(message!(
                 "output.exists",
                 "exists; choose another name, or use --overwrite",
                 "已存在；请另选名称，或加 --overwrite"
-            ))));
+            )));
         }
         let folder =
             out.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
@@ -230,11 +210,11 @@ impl Table {
         let recoded = self.source.table()?.recode(input, &mut output, &self.roles, recoding, job);
         let mut recoded = recoded.map_err(|error| in_file(&self.source.path, error))?;
         if recoded.rows + recoded.empty_rows != self.problem.tuples.rows() + self.nobody {
-            return Err(failed(std::io::Error::other(message!(
+            return Err(unusable(message!(
                 "input.changed",
                 "the input changed while it was read",
                 "输入在读取期间被修改"
-            ))));
+            )));
         }
         output.flush().map_err(failed)?;
         drop(output);
@@ -453,7 +433,7 @@ fn hierarchies(
         let spec = hierarchy::draft_in_order(kind, &values, day, job.hints.dates);
         let hierarchy = spec.build(&values, None).map_err(|error| DatasetError::Hierarchy {
             column: name.clone(),
-            error: error.to_message().into(),
+            error: error.to_message(),
         })?;
         drafted.push((name.clone(), spec.method().name));
         hierarchies.push(Arc::new(hierarchy));

@@ -30,8 +30,7 @@ pub(crate) fn measure(
     sources: &[Source],
     folder: &Path,
 ) -> Result<(), DatasetError> {
-    if !request.rules().follows_dictionary
-        || !request.plan.recodes_locally()
+    if !request.plan.recodes_locally()
         || Knowledge::assumed_by(request.plan) != Knowledge::Demographics
     {
         return Ok(());

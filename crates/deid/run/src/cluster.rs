@@ -49,12 +49,12 @@ pub(super) fn check_parts(folder: &Path, table: &Spread) -> Result<(), TableErro
         return Ok(());
     }
     let reason = phrase!("the folder has files other than its parts", "文件夹中含有分片之外的文件");
-    Err(TableError::new(Trouble::Parquet(reason.into())))
+    Err(TableError::new(Trouble::Parquet(reason)))
 }
 
 /// The error of a step that belongs to no single table.
 pub(super) fn failed(error: TableError) -> DatasetError {
-    DatasetError::Table { file: phrase!("cluster", "集群").into(), error }
+    DatasetError::Table { file: "cluster".to_owned(), error }
 }
 
 fn with_exchange(source: &Source) -> Option<&Spread> {

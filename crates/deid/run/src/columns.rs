@@ -44,26 +44,19 @@ pub fn columns(
     wanted: &dyn Fn(&str, &[ColumnFinding]) -> Vec<String>,
     job: &Job<'_>,
 ) -> Result<Vec<TableColumns>, DatasetError> {
-    select(inputs, &|file, findings| (wanted(file, findings), Filter::default()), job)
+    let whole =
+        |file: &str, findings: &[ColumnFinding]| (wanted(file, findings), Filter::default());
+    Ok(select_counted(inputs, &whole, job)?.into_iter().map(|(table, _)| table).collect())
 }
 
 /// The names of the wanted columns of a table, and the records of which they are held.
 type ColumnSelection<'a> = (Vec<String>, Filter<'a>);
 
-/// Like [`columns`], for only some of the records.
+/// Like [`columns`], for only some of the records, with the number of all records of each table.
 ///
 /// # Errors
 /// An input that cannot be read, with the place of the fault, and columns that take too much
 /// memory.
-pub fn select<'a>(
-    inputs: &[PathBuf],
-    wanted: &dyn Fn(&str, &[ColumnFinding]) -> ColumnSelection<'a>,
-    job: &Job<'_>,
-) -> Result<Vec<TableColumns>, DatasetError> {
-    Ok(select_counted(inputs, wanted, job)?.into_iter().map(|(table, _)| table).collect())
-}
-
-/// Like [`select`], with the number of all records of each table that is read.
 pub fn select_counted<'a>(
     inputs: &[PathBuf],
     wanted: &dyn Fn(&str, &[ColumnFinding]) -> ColumnSelection<'a>,

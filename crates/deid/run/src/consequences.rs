@@ -7,7 +7,6 @@ use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_report::{FileReport, describe_outcomes, mean_error};
-use medveil_risk::Linker;
 use medveil_schema::{Column, Table, ValueType};
 use medveil_words::{Words, words};
 
@@ -25,7 +24,6 @@ pub(crate) fn of_table(
     file: &FileReceipt,
     report: &FileReport,
     variables: &[Variable],
-    linker: Option<&Linker>,
 ) -> Vec<ChangeNote> {
     let sampled = report.assessment.as_ref().map_or(&[][..], |all| &all.utility.columns);
     let recoded = || file.search.iter().flat_map(|search| &search.columns).filter(|c| c.level > 0);
@@ -49,9 +47,6 @@ pub(crate) fn of_table(
             column,
             treatment: Treatment::of(&done.action),
             recoding: recoded().find(|own| own.column == column.name).map(|own| &*own.hierarchy),
-            error: linker
-                .and_then(|linker| linker.age_error(&file.path, at))
-                .filter(|_| matches!(column.kind, Some(Kind::Age | Kind::BirthDate))),
             variable,
             calendar,
             is_truncated: plan.truncation().is_some(),
@@ -96,8 +91,6 @@ struct ColumnChanges<'a> {
     treatment: Treatment,
     /// The method by which it was recoded after its rule.
     recoding: Option<&'a str>,
-    /// The mean error of an age or a year of birth.
-    error: Option<f64>,
     variable: Option<&'a Variable>,
     calendar: Calendar,
     /// Whether the plan truncates shifted dates.
@@ -141,16 +134,6 @@ impl ColumnChanges<'_> {
             || matches!(column.value_type, ValueType::Month | ValueType::Year);
         match (self.recoding, self.treatment) {
             (Some("band" | "first-age-band" | "age-band-then-years"), _) => self.of_bands(),
-            (Some("mean" | "first-age-mean"), _) => match self.error {
-                Some(years) if column.unit.is_none() => words!(
-                    "the mean of a group, off by {years:.1} years on average",
-                    "为组内均值，平均偏差 {years:.1} 年"
-                ),
-                _ => words!(
-                    "the mean of a group, so the variance is too low",
-                    "为组内均值，方差偏低"
-                ),
-            },
             (_, Treatment::Shifted) if column.required && self.is_truncated => words!(
                 "a truncated date reads 1900-01-01: treat it as missing, which can bias survival",
                 "被截断的日期写作 1900-01-01，须按缺失处理；生存分析可能因此产生偏倚"

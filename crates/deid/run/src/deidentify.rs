@@ -4,8 +4,7 @@
 use std::path::Path;
 
 use medveil_deid_core::job::Job;
-use medveil_deid_core::receipt::Receipt;
-use medveil_errors::phrase;
+use medveil_errors::Message;
 
 use crate::check::Question;
 use crate::error::DatasetError;
@@ -24,7 +23,8 @@ pub fn deidentify(
     overwrite: bool,
     job: &Job<'_>,
 ) -> Result<Released, DatasetError> {
-    deidentify_and_deliver(request, out, overwrite, job, &mut |_, _| Ok(()))
+    let outcome = deidentify_and_approve(request, out, overwrite, job, &mut |_, _| Ok(()))?;
+    Ok(outcome.released)
 }
 
 /// The questions that a run of this request would leave open, the most urgent first. It reads the
@@ -37,42 +37,18 @@ pub fn questions(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Question>, 
     Ok(findings.answerable(request, &sources.files, &model))
 }
 
-/// As [`deidentify`]. Before the release is put in place, `deliver` gets its receipt and the folder
-/// in which it lies, and can refuse it with a reason.
+/// As [`deidentify`], with all results of the run. Before the release is put in place, `approve`
+/// gets them and the folder in which it lies, and can refuse it with a reason. The results then
+/// lack only the warnings that come from recording the delivery.
 ///
 /// # Errors
 /// As [`deidentify`], and [`DatasetError::Undelivered`].
-pub fn deidentify_and_deliver(
-    request: &Request<'_>,
-    out: &Path,
-    overwrite: bool,
-    job: &Job<'_>,
-    deliver: &mut dyn FnMut(&Receipt, &Path) -> Result<(), String>,
-) -> Result<Released, DatasetError> {
-    Ok(deidentify_with_outcome(request, out, overwrite, job, deliver)?.released)
-}
-
-/// As [`deidentify_and_deliver`], with all results of the run.
-pub fn deidentify_with_outcome(
-    request: &Request<'_>,
-    out: &Path,
-    overwrite: bool,
-    job: &Job<'_>,
-    deliver: &mut dyn FnMut(&Receipt, &Path) -> Result<(), String>,
-) -> Result<RunOutcome, DatasetError> {
-    deidentify_and_approve(request, out, overwrite, job, &mut |outcome, folder| {
-        deliver(&outcome.released.receipt, folder)
-    })
-}
-
-/// As [`deidentify_with_outcome`], but `approve` gets all results. They lack only the warnings
-/// that come from recording the delivery.
 pub fn deidentify_and_approve(
     request: &Request<'_>,
     out: &Path,
     overwrite: bool,
     job: &Job<'_>,
-    approve: &mut dyn FnMut(&RunOutcome, &Path) -> Result<(), String>,
+    approve: &mut dyn FnMut(&RunOutcome, &Path) -> Result<(), Message>,
 ) -> Result<RunOutcome, DatasetError> {
     let run = request.study.day();
     if let Some(place) = request.plan.stale(run) {
@@ -112,10 +88,7 @@ pub fn deidentify_and_approve(
     if let Some(codes) = request.key.codes() {
         // The codes are stored before the release appears. Otherwise nobody could trace the release
         // back.
-        codes.save().map_err(|error| DatasetError::File {
-            file: phrase!("code table", "随机码对照表").into(),
-            error,
-        })?;
+        codes.save().map_err(DatasetError::CodeTable)?;
     }
     crosswalk.map(identity::files::CrosswalkFile::save).transpose()?;
     approve(&outcome, stage.path()).map_err(|reason| DatasetError::Undelivered { reason })?;

@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::collections::HashSet;
-use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::input::List;
@@ -78,8 +77,6 @@ impl Discovery {
 
 /// Runs `work`, and returns each part that it [reported](Discovery::report_skipped) on this thread.
 /// The hidden sheets and comments of lists, such as hierarchies, are among them.
-///
-/// The results of released functions such as [`columns`](crate::columns()) have no room for them.
 pub fn collect_skipped<T>(work: impl FnOnce() -> T) -> (T, Vec<Skipped>) {
     let outer = REPORTED.replace(Some(Vec::new()));
     let (result, lists) = List::collect_workbooks(work);
@@ -98,18 +95,10 @@ thread_local! {
     static REPORTED: RefCell<Option<Vec<Skipped>>> = const { RefCell::new(None) };
 }
 
-/// Opens the text of a file, unpacked.
+/// Opens the text of a file, unpacked. No readable copy of it goes to the disk.
 ///
 /// # Errors
 /// The errors of [`Discovery::new`], and a workbook with several tables.
-pub fn open_text(path: &Path) -> Result<File, SourceError> {
-    only(path)?.open().map_err(|error| read_error(path, error))
-}
-
-/// The same, without a readable copy on the disk.
-///
-/// # Errors
-/// Those of [`open_text`].
 pub fn open_content(path: &Path) -> Result<Content, SourceError> {
     only(path)?.content().map_err(|error| read_error(path, error))
 }

@@ -1,30 +1,15 @@
 //! The distinct values of columns over all tables of the inputs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 
 use medveil_deid_core::job::Job;
 
-use crate::discovery::Discovery;
 use crate::error::DatasetError;
 use crate::source::{Source, open};
 
 /// The distinct values of `columns` over all tables that have them, each once and in the order of
 /// their bytes. The value is `None` for a column with more than `limit`. Columns that no table has
 /// are missing from the result. FHIR is skipped.
-///
-/// # Errors
-/// An input that cannot be read, with the place of the fault.
-pub fn distinct_values(
-    inputs: &[PathBuf],
-    columns: &BTreeSet<String>,
-    limit: usize,
-    job: &Job<'_>,
-) -> Result<BTreeMap<String, Option<Vec<String>>>, DatasetError> {
-    distinct_values_in(&Discovery::new(inputs)?.report_skipped(), columns, limit, job)
-}
-
-/// Like [`distinct_values`], for sources that were already found.
 ///
 /// # Errors
 /// A source that cannot be read.

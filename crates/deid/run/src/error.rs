@@ -1,17 +1,20 @@
 //! Run errors. Every message gives the file and location, and none contains a value.
 
+use medveil_deid_core::assess::Measurement;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::hierarchy::file::FileError;
 use medveil_deid_core::receipt::ReceiptError;
 use medveil_deid_core::risk::SampleError;
 use medveil_deid_core::search::ProblemError;
 use medveil_deid_core::utility::WorkloadError;
-use medveil_errors::{Coded, recall};
+use medveil_errors::{Coded, Language, Message};
 use medveil_fhir::{FhirFileError, FhirPlanError};
 use medveil_hl7::{FileError as MessageFileError, PlanFault};
 use medveil_report::Report;
-use medveil_words::Words;
+use medveil_schema::SchemaError;
 
+use crate::limits::{MAX_COLUMNS, MAX_TABLES};
+use crate::request::Request;
 use crate::source::SourceError;
 use crate::spool::SpoolError;
 use crate::stage::StageError;
@@ -47,13 +50,12 @@ pub enum DatasetError {
     )]
     #[coded(
         "plan.stale_date",
-        "方案的{}：`as-of` 早于本次运行（{run}）所在的年份，此后进入高龄组的人将不会被合并；\
-         请改用较晚的日期",
-        recall(place)
+        "方案的{place}：`as-of` 早于本次运行（{run}）所在的年份，此后进入高龄组的人将不会被合并；\
+         请改用较晚的日期"
     )]
     Stale {
         /// The rule or hierarchy.
-        place: String,
+        place: Message,
         /// The day at which the run reckons ages.
         run: String,
     },
@@ -94,15 +96,11 @@ pub enum DatasetError {
     HierarchyFile(#[from] FileError),
     /// A hierarchy cannot be drafted.
     #[error("no hierarchy can be drafted for `{column}`: {error}; give it a hierarchy file")]
-    #[coded(
-        "hierarchy.missing",
-        "无法为 `{column}` 生成泛化层次：{}；请提供泛化层次文件",
-        recall(error)
-    )]
+    #[coded("hierarchy.missing", "无法为 `{column}` 生成泛化层次：{error}；请提供泛化层次文件")]
     Hierarchy {
         column: String,
         /// The reason.
-        error: String,
+        error: Message,
     },
     /// An analysis cannot be carried out.
     #[error(transparent)]
@@ -130,24 +128,80 @@ pub enum DatasetError {
     },
     /// The patient of a text file cannot be told or named.
     #[error("{file}: the plan's `[notes]` cannot name the patient of this text: {reason}")]
-    #[coded(
-        "notes.patient",
-        "{file}：按方案的 `[notes]` 无法确定此文本所属的患者：{}",
-        recall(reason)
-    )]
+    #[coded("notes.patient", "{file}：按方案的 `[notes]` 无法确定此文本所属的患者：{reason}")]
     NotePatient {
         /// The input.
         file: String,
-        reason: String,
+        reason: Message,
     },
-    /// A file of the release cannot be read or written.
+    /// A file cannot be read or written.
     #[error("{file}: {error}")]
-    #[coded(error, "{}：{error}", recall(file))]
+    #[coded(error.located(file))]
     File {
         file: String,
         /// The reason.
         error: std::io::Error,
     },
+    /// A file or folder was found, but cannot serve its purpose.
+    #[error("{file}: {reason}")]
+    #[coded(reason.located(file))]
+    Unusable { file: String, reason: Message },
+    /// No temporary folder can be made.
+    #[error("temporary folder: {0}")]
+    #[coded(_0, "临时文件夹：{_0}")]
+    TemporaryFolder(std::io::Error),
+    /// The table of random codes cannot be saved.
+    #[error("code table: {0}")]
+    #[coded(_0, "随机码对照表：{_0}")]
+    CodeTable(std::io::Error),
+    /// The plan does not fit the list of patients, or cannot give a crosswalk.
+    #[error("plan: {0}")]
+    #[coded(_0, "方案：{_0}")]
+    PatientList(Message),
+    /// The column that was named as the patients' cannot be used.
+    #[error("`--subject` or the plan's `subject`: {0}")]
+    #[coded(_0, "`--subject` 或方案中的 `subject`：{_0}")]
+    Subject(SchemaError),
+    /// A data dictionary among the inputs describes no table.
+    #[error("input: {0}")]
+    #[coded(_0, "输入：{_0}")]
+    UnusedDictionary(SchemaError),
+    /// The given schema does not fit the inputs.
+    #[error("schema: {0}")]
+    #[coded(_0, "结构文件：{_0}")]
+    Schema(Message),
+    /// The export differs from its source dictionary in a way that withholding cannot repair.
+    #[error("source dictionary: {0}")]
+    #[coded(_0, "源数据字典：{_0}")]
+    SourceDictionary(Message),
+    /// The study needs nothing that the inputs have.
+    #[error("input: it has none of the variables that the study lists")]
+    #[coded("needs.unmet", "输入：其中没有研究清单中的任何变量")]
+    NoListedVariable,
+    /// The inputs have more tables than a run takes.
+    #[error(
+        "input: {tables} tables, but a run takes at most {MAX_TABLES}; merge files that have the \
+         same columns, or release them in several runs with the same key and study"
+    )]
+    #[coded(
+        "input.too_large",
+        "输入：共有 {tables} 张表，而一次运行最多处理 {MAX_TABLES} 张；请合并列相同的文件，\
+         或使用相同的密钥和研究分批发布"
+    )]
+    TooManyTables { tables: usize },
+    /// A table has more columns than a run takes.
+    #[error(
+        "{file}: {columns} columns, but a table may have at most {MAX_COLUMNS}; export only the \
+         columns that the study needs"
+    )]
+    #[coded(
+        "input.too_large",
+        "{file}：共有 {columns} 列，而每张表最多 {MAX_COLUMNS} 列；请只导出研究所需的列"
+    )]
+    TooManyColumns { file: String, columns: usize },
+    /// The run cannot be its study's next delivery. The message names the study or its record.
+    #[error(transparent)]
+    Study(Message),
     /// A receipt cannot be read.
     #[error("{file}: {error}")]
     #[coded(error.located(file))]
@@ -158,43 +212,64 @@ pub enum DatasetError {
     },
     /// An earlier release does not match its receipt, or cannot be compared.
     #[error("earlier release {folder}: {what}")]
-    #[coded("release.earlier", "此前的发布包 {folder}：{}", recall(what))]
+    #[coded("release.earlier", "此前的发布包 {folder}：{what}")]
     Earlier {
         folder: String,
         /// The reason.
-        what: String,
+        what: Message,
     },
     /// The release could not be written to its second destination, or its workload cannot run.
     #[error("nothing is released: {reason}")]
-    #[coded(recall(reason).or_code("output.delivery"), "未发布任何内容：{}", recall(reason))]
-    Undelivered { reason: String },
+    #[coded(reason.clone().or_code("output.delivery"), "未发布任何内容：{reason}")]
+    Undelivered { reason: Message },
     /// A column repeats numbers that the plan changes in another table, and the records are
     /// released in parts. Each part must be right by itself.
-    #[error("{file}, column `{column}`: it repeats {}, whose numbers the plan changes; give the \
-        column a rule", of.join(" and "))]
+    #[error(
+        "{file}, column `{column}`: it repeats {}, whose numbers the plan changes; give the \
+        column a rule",
+        join(of, Language::En, " and ")
+    )]
     #[coded(
         "release.repeated_key",
         "{file} 的列 `{column}` 含有 {} 的编号，而方案会更改这些编号；请为该列设置规则",
-        in_chinese(of, "、")
+        join(of, Language::Zh, "、")
     )]
     Repeated {
         file: String,
         column: String,
         /// The repeated columns, with their files.
-        of: Vec<String>,
+        of: Vec<Message>,
     },
     /// The release would be less private than the plan requires. Each reason is named.
-    #[error("the release is refused: {}", reasons.join("; "))]
-    #[coded("release.refused", "拒绝发布：{}", in_chinese(reasons, "；"))]
+    #[error("the release is refused: {}", join(reasons, Language::En, "; "))]
+    #[coded("release.refused", "拒绝发布：{}", join(reasons, Language::Zh, "；"))]
     Refused {
         /// The reasons, with the values compared.
-        reasons: Vec<String>,
+        reasons: Vec<Message>,
         /// The report on the refused release, which shows where the risk lies.
         report: Box<Report>,
+        /// Its risk, if the run came as far as measuring it.
+        measurement: Option<Box<Measurement>>,
     },
 }
 
 impl DatasetError {
+    /// The refusal of a run that has written nothing yet.
+    pub(crate) fn refused_early(request: &Request<'_>, reasons: Vec<Message>) -> DatasetError {
+        let report = Box::new(Report::new(request.plan, request.study.id(), Vec::new()));
+        DatasetError::Refused { reasons, report, measurement: None }
+    }
+
+    /// The refusal of a release that was written and measured.
+    pub(crate) fn refused(
+        reasons: Vec<Message>,
+        report: Report,
+        measurement: &Measurement,
+    ) -> DatasetError {
+        let measurement = Some(Box::new(measurement.clone()));
+        DatasetError::Refused { reasons, report: Box::new(report), measurement }
+    }
+
     /// Whether the input was understood and refused. `false` if the input is unusable.
     pub fn is_refusal(&self) -> bool {
         matches!(
@@ -219,9 +294,9 @@ impl DatasetError {
     }
 }
 
-fn in_chinese(texts: &[String], separator: &str) -> String {
-    let texts = texts.iter().map(|text| Words::from(recall(text)).zh);
-    texts.collect::<Vec<_>>().join(separator)
+fn join(messages: &[Message], language: Language, separator: &str) -> String {
+    let texts: Vec<_> = messages.iter().map(|message| message.in_language(language)).collect();
+    texts.join(separator)
 }
 
 pub(super) fn is_malformed(trouble: &Trouble) -> bool {

@@ -13,11 +13,10 @@ use std::sync::LazyLock;
 use medveil_deid_core::detect::{Strength, hidden_identifier, is_header_word};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Match, Plan, Rule};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Prf, Study};
 use medveil_fhir::model::Model;
 use medveil_identifiers::name::{self, is_eastern, is_given_name, is_western_name};
-use medveil_notes::{COMMON_WORDS, Cleaner};
+use medveil_notes::{COMMON_WORDS, Cleaner, Scope};
 use medveil_platform::paths;
 use medveil_schema::{PSEUDONYM_LETTERS, Schema, table_name};
 use medveil_words::Words;
@@ -35,7 +34,6 @@ pub(super) fn rename(
     is_fixed: &dyn Fn(&str) -> bool,
 ) -> Result<(), SourceError> {
     let key = study.prf(&["file-names"]);
-    let is_portable = Rules::of_run(plan, study).follows_dictionary;
     let is_open = |source: &Source| source.origin.is_none() && !is_fixed(&source.name);
     let documents = sources.files.iter().filter(|source| is_document(source));
     let document_folders: BTreeSet<String> =
@@ -59,7 +57,7 @@ pub(super) fn rename(
             let added = added.map(|extension| format!(".{extension}")).unwrap_or_default();
             *file = format!("{}{added}{}", pseudonym(stem, "file", &key), &file[stem.len()..]);
         }
-        if is_portable && !is_in_plan(file, plan) {
+        if !is_in_plan(file, plan) {
             parts.iter_mut().for_each(|part| *part = paths::portable_name(part));
         }
         source.rename(parts.join("/"));
@@ -193,7 +191,7 @@ fn resembles_person(words: &[&str]) -> bool {
             return is_rare(word) && is_western_name(word);
         }
         let rest = without_generic(word);
-        let found = || Cleaner::default().find(word, &[]);
+        let found = || Cleaner::of(Scope::Value).find(word, &[]);
         rest.split(' ').any(|part| is_rare(part) && is_person(part))
             || found().iter().any(|found| found.kind == Kind::PersonName)
     };

@@ -10,7 +10,8 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::codes::{Append, CodeTable};
 use medveil_deid_core::identity::Roster;
 use medveil_deid_core::study::MasterKey;
-use medveil_errors::{Coded, Message, recall};
+use medveil_errors::{Coded, Message};
+use medveil_platform::private::StagedFile;
 use medveil_platform::{private, sharing};
 use zeroize::Zeroizing;
 
@@ -19,25 +20,22 @@ pub use crate::secret_files::holds_secret;
 /// The reason why a key file cannot be used. It contains nothing of the file's content.
 #[derive(Debug, thiserror::Error, Coded)]
 #[error("{path}: {fault}")]
-#[coded(recall(fault).located(path))]
+#[coded(fault.located(path))]
 pub struct KeyFileError {
     /// The file.
     pub path: String,
-    pub fault: String,
+    pub fault: Message,
 }
 
 impl KeyFileError {
-    /// The fault in both languages.
-    pub(crate) fn reason(&self) -> Message {
-        recall(&self.fault)
-    }
-
     fn for_path<E: Coded>(path: &Path) -> impl Fn(E) -> KeyFileError {
-        move |fault| KeyFileError {
-            path: path.display().to_string(),
-            fault: fault.to_message().into(),
-        }
+        move |fault| KeyFileError { path: path.display().to_string(), fault: fault.to_message() }
     }
+}
+
+/// Writes a new random key into a file that only its owner can read. It never replaces a file.
+pub fn create(path: &Path) -> Result<(), KeyFileError> {
+    write_new(path).map_err(KeyFileError::for_path(path))
 }
 
 /// Reads a key file.
@@ -92,6 +90,22 @@ pub fn with_patients(key: MasterKey, path: Option<&Path>) -> Result<MasterKey, K
     Ok(key.with_roster(Roster::open(path).map_err(KeyFileError::for_path(path))?))
 }
 
+/// The key appears at once, so that a crash leaves no empty file in its place.
+fn write_new(path: &Path) -> io::Result<()> {
+    let key = MasterKey::from_bytes(*random_bytes()?);
+    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
+    let mut file = StagedFile::new_in(folder.unwrap_or(Path::new(".")))?;
+    file.write_all(key.to_text().as_bytes())?;
+    file.as_file().sync_all()?;
+    file.persist_new(path)
+}
+
+fn random_bytes() -> io::Result<Zeroizing<[u8; 32]>> {
+    let mut bytes = Zeroizing::new([0; 32]);
+    getrandom::fill(bytes.as_mut_slice()).map_err(|error| io::Error::other(error.to_string()))?;
+    Ok(bytes)
+}
+
 fn table_of(key: &Path) -> PathBuf {
     let mut name = key.as_os_str().to_owned();
     name.push(".codes");
@@ -110,10 +124,24 @@ fn with_codes(
     text: &str,
     append: Append,
 ) -> Result<MasterKey, KeyFileError> {
-    let mut seed = Zeroizing::new([0; 32]);
-    getrandom::fill(seed.as_mut_slice())
-        .map_err(|error| io::Error::other(error.to_string()))
-        .map_err(KeyFileError::for_path(table))?;
+    let seed = random_bytes().map_err(KeyFileError::for_path(table))?;
     let codes = CodeTable::new(text, *seed, append).map_err(KeyFileError::for_path(table))?;
     Ok(key.with_codes(codes))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_key_is_private_and_replaces_no_file() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("hospital.key");
+        create(&path).unwrap();
+        let key = read(&path).unwrap().to_text();
+        assert!(private::is_private(&File::open(&path).unwrap()).unwrap());
+
+        assert_eq!(create(&path).unwrap_err().to_message().code(), "output.exists");
+        assert_eq!(read(&path).unwrap().to_text(), key);
+    }
 }

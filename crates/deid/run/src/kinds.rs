@@ -3,23 +3,17 @@
 //! The first records settle most columns. Where they show too few values or no kind, a sample of
 //! the whole column decides: a field that was introduced later is empty in the oldest records.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::pipeline;
-use medveil_deid_core::plan::Match;
 use medveil_schema::Profile;
 use medveil_table::ColumnSamples;
 
 use crate::error::{DatasetError, is_malformed};
-use crate::request::Request;
-use crate::schema::{read_whole, tolerate};
+use crate::schema::read_whole;
 use crate::source::Source;
-use crate::terms::FileTerms;
 
 /// The number of values from which a finding is trusted.
 const ENOUGH: u64 = 200;
@@ -101,29 +95,6 @@ pub(super) fn after_scan(
         let mut statistics = findings[at].statistics.clone();
         statistics.examined = whole.statistics.examined;
         findings[at] = ColumnFinding { statistics, ..whole };
-    }
-    Ok(())
-}
-
-/// Notes the revised kinds for a plan that matches by kind, but has no schema to tell them.
-pub(super) fn settle(
-    request: &Request<'_>,
-    sources: &mut [Source],
-    job: &Job<'_>,
-) -> Result<(), DatasetError> {
-    let by_kind = request.plan.rules.iter().any(|rule| matches!(rule.matcher, Match::Kind(_)));
-    if request.plan.infers_schema() || !by_kind && request.plan.privacy.is_none() {
-        return Ok(());
-    }
-    for source in
-        sources.iter_mut().filter(|source| source.format.table().is_some() && !source.as_stored)
-    {
-        let job = &FileTerms::new(request, source, job).job(job);
-        let Some(before) = tolerate(source, first(source, job))? else { continue };
-        let after = tolerate(source, revised(source, before.clone(), is_open, job))?;
-        let changed = after.into_iter().flatten().zip(before).filter(|(a, b)| a.kind != b.kind);
-        let kinds: BTreeMap<_, _> = changed.map(|(new, _)| (new.name, new.kind)).collect();
-        source.kinds = (!kinds.is_empty()).then(|| Arc::new(kinds));
     }
     Ok(())
 }

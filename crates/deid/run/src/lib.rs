@@ -1,10 +1,10 @@
 //! The de-identification pipeline over files and folders.
 //!
-//! **Internal:** users reach it through `medveil-clinical`.
+//! **Internal:** users reach it through `medveil-deid`.
 //!
 //! - [`Run::new`] sets up a run from a plan and a user's options.
 //! - [`deidentify()`] makes a release with its receipt and report, and [`verify()`] checks one.
-//! - [`scan()`] and [`assess()`] describe data without changing it; [`fingerprint()`] binds it on a
+//! - [`scan_extract()`] and [`assess()`] describe data without changing it; [`fingerprint()`] binds it on a
 //!   ledger.
 //! - `pipeline` has the stages of a run, one in each file.
 //! - [`formats`] lists the formats, with a file for each. `tables.rs` releases tables, and
@@ -101,24 +101,24 @@ mod verify;
 mod visits;
 mod withhold;
 
-pub use anonymize::{Anonymization, Table, count, count_at, count_by};
+pub use anonymize::{Anonymization, Table, count_at};
 pub use assess::{Assessed, assess, measure};
 pub use check::{Answer, Question};
 pub use check_dataset::{CheckedDataset, check_dataset, index_dataset};
-pub use columns::{TableColumns, columns, select, select_counted};
-pub use deidentify::{deidentify, deidentify_and_deliver};
-pub use deidentify::{deidentify_and_approve, deidentify_with_outcome, questions};
+pub use columns::{TableColumns, columns, select_counted};
+pub use deidentify::{deidentify, deidentify_and_approve, questions};
 pub use dictionary::describe_table;
-pub use discovery::{Discovery, collect_skipped, open_content, open_text};
-pub use distinct::{distinct_values, distinct_values_in};
+pub use discovery::{Discovery, collect_skipped, open_content};
+pub use distinct::distinct_values_in;
 pub use error::DatasetError;
 pub use file_names::is_generic_name;
 pub use fingerprint::{FilePrint, Fingerprint, fingerprint};
 pub use formats::Format;
 pub use identity::files::resolved;
 pub use intake::converted::Converted;
-pub use intake::declared::declare_hints;
-pub use intake::declared::{FormatRule, UnknownFormat, declare_formats, declare_reading};
+pub use intake::declared::{
+    FormatRule, UnknownFormat, declare_formats, declare_hints, declare_reading,
+};
 pub use intake::full_text::{Unsearched, read_full_text};
 pub use intake::known::open_known_list;
 pub use intake::parts::names::table_of_part;
@@ -127,24 +127,21 @@ pub use needs::files::format_name as name_in_needs;
 pub use note_files::NOTE_FILES;
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
-pub use registered::note_registration;
+pub use registered::{import_delivery, note_registration};
 pub use released_variables::read_rows as read_variables;
-pub use request::RunOutcome;
-pub use request::{Figures, Released, Request, Settled};
+pub use request::{Figures, Released, Request, RunOutcome, Settled};
 pub use review::describe_join;
-pub use scan::scan_without_copies;
-pub use scan::{ExtractScan, Scanned, scan, scan_extract};
+pub use scan::{ExtractScan, Scanned, scan_extract};
 pub use setup::{Run, RunOptions, SetupError};
 pub use skipped::{Part, Skipped};
 pub use source::released as released_source;
 pub use source::{
-    Hidden, Source, SourceError, Sources, discover, discover_plain, is_data, is_named_as_image,
+    Hidden, Source, SourceError, Sources, discover_plain, is_data, is_named_as_image,
 };
 pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
 pub use stage::{Stage, StageError};
 pub use studies::layout::group_images_by_patient;
 pub use study_record::{Delivery, StudyHistory, deliver_trial, read_withdrawals, trial_delivery};
 pub use terms::file_keys;
-pub use verify::verify_and_measure;
 pub use verify::{Check, Rerun, Verification, verify};
 pub use withhold::ScannedInputs;

@@ -25,11 +25,11 @@ pub(super) fn of_tables(
     reports: &mut [FileReport],
 ) -> Measurement {
     let mut measurement = linker.measure();
-    if let Some(extract) = request.study.extract().filter(|_| request.rules().follows_dictionary) {
+    if let Some(extract) = request.study.extract() {
         measurement.unconfirmed = unconfirmed(&extract.selection().listed_part(extract.schema()));
     }
     let states_knowledge = request.plan.privacy.as_ref().is_some_and(|all| all.knows.is_some());
-    if request.rules().limits_measured_risk && states_knowledge {
+    if states_knowledge {
         reports.iter_mut().for_each(|report| report.adopt(&measurement));
     }
     // A reference table has no patients, so nothing in it is left unmeasured.

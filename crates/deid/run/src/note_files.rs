@@ -41,7 +41,7 @@ impl RevealingNotes {
         }
         let rule = plan.rules.iter().find(|rule| rule.matcher == Match::Kind(Kind::FreeText));
         let releases_text = rule.map_or(plan.head.unmatched == Unmatched::Keep, |rule| {
-            rule.action.text_model().is_some() || rule.action.method().change == Change::Kept
+            rule.action.is_heuristic() || rule.action.method().change == Change::Kept
         });
         let is_recoded = |table: &Table| {
             let mut columns = table.columns.iter().enumerate();

@@ -4,7 +4,7 @@
 //! output folder gets a hidden list of its files.
 
 use std::collections::BTreeSet;
-use std::io::{self, Read as _};
+use std::io;
 use std::path::Path;
 
 use medveil_deid_core::receipt::Receipt;
@@ -41,24 +41,6 @@ pub(super) fn record(folder: &Path) -> io::Result<()> {
         return Ok(());
     }
     std::fs::write(folder.join(LIST), serde_json::to_vec(&files(folder)?)?)
-}
-
-/// Lists the files of a folder that version 0.2 wrote, if `is_output` recognises each by its path
-/// and its first bytes. Returns whether it did.
-pub(super) fn adopt(folder: &Path, is_output: &dyn Fn(&str, &[u8]) -> bool) -> io::Result<bool> {
-    const START: u64 = 64 << 10;
-    let names = files(folder)?;
-    for name in &names {
-        let (path, mut start) = (folder.join(name), Vec::new());
-        if name == LIST || !path.symlink_metadata()?.is_file() {
-            return Ok(false);
-        }
-        std::fs::File::open(path)?.take(START).read_to_end(&mut start)?;
-        if !is_output(name, &start) {
-            return Ok(false);
-        }
-    }
-    std::fs::write(folder.join(LIST), serde_json::to_vec(&names)?).map(|()| true)
 }
 
 /// Removes the names of a release's files from `files`.

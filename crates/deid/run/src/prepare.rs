@@ -7,7 +7,6 @@ use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::Receipt;
-use medveil_deid_core::rules::{Intake, Rules, TableRepair};
 use medveil_deid_core::study::Study;
 use medveil_table::ParquetDescription;
 
@@ -34,13 +33,10 @@ pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, D
         text_names::rename(&mut sources, plan, study)?;
         return Ok(sources);
     }
-    let method = request.rules().intake;
-    let mut sources = list(method, inputs, job.hints.delimiter, false)?;
+    let mut sources = list(inputs, job.hints.delimiter, false)?;
     text_names::rename(&mut sources, plan, study)?;
-    if let Intake::ByContent { .. } = method {
-        file_names::rename(&mut sources, plan, study, &|_| false)?;
-        sources.files.iter_mut().for_each(|source| sheets::keep_types(source, job));
-    }
+    file_names::rename(&mut sources, plan, study, &|_| false)?;
+    sources.files.iter_mut().for_each(|source| sheets::keep_types(source, job));
     documents::rename(&mut sources)?;
     sources.files.iter_mut().for_each(|source| source.binds_as_registered = study.is_registered());
     Ok(sources)
@@ -59,11 +55,10 @@ pub(super) fn for_receipt(
     // Notes move into the folders of their patients only during the run.
     let unmoved = receipt.files.iter().map(|file| (notes::unmoved(file), file));
     let files: BTreeMap<&str, _> = unmoved.chain(by_path).collect();
-    let method = Rules::of_run(plan, study).intake;
     // A stated delimiter is that of every table that is named as a text.
     let mut texts = receipt.files.iter().filter(|file| file.path.to_lowercase().contains(".txt"));
     let delimiter = texts.find_map(|file| Some(Dialect::of_source(&file.format)?.delimiter));
-    let mut sources = list(method, inputs, delimiter, as_stored)?;
+    let mut sources = list(inputs, delimiter, as_stored)?;
     if let ([source], [file]) = (&mut sources.files[..], &receipt.files[..])
         && (source.parquet.is_some() || source.is_joined)
         && is_inside(&file.path)
@@ -72,9 +67,7 @@ pub(super) fn for_receipt(
         source.rename(file.path.clone());
     }
     text_names::rename(&mut sources, plan, study)?;
-    if let Intake::ByContent { .. } = method {
-        file_names::rename(&mut sources, plan, study, &|name| files.contains_key(name))?;
-    }
+    file_names::rename(&mut sources, plan, study, &|name| files.contains_key(name))?;
     documents::rename(&mut sources)?;
     for source in &mut sources.files {
         let Some(file) = files.get(source.name.as_str()) else { continue };
@@ -89,15 +82,13 @@ pub(super) fn for_receipt(
         let Some(dialect) = Dialect::of_source(&file.format) else { continue };
         intake::quote_as_recorded(source, dialect.delimiter)
             .map_err(|error| read_error(&source.path, error))?;
-        if let Intake::ByContent { .. } = method {
-            sheets::keep_types(source, &Job { hints: dialect.hints(), ..*job });
-        }
+        sheets::keep_types(source, &Job { hints: dialect.hints(), ..*job });
     }
     Ok(sources)
 }
 
 /// Whether a receipt's tables were read [as they are stored](crate::Source::as_stored). `None` if
-/// it records no rules and has only CSV tables, whose descriptions do not say.
+/// it does not state that and has only CSV tables, whose descriptions do not say.
 pub(super) fn read_as_stored(receipt: &Receipt, study: &Study) -> Option<bool> {
     let find =
         |format| receipt.files.iter().find(|it| Format::described(&it.format) == Some(format));
@@ -108,26 +99,15 @@ pub(super) fn read_as_stored(receipt: &Receipt, study: &Study) -> Option<bool> {
 }
 
 /// Finds the data of `inputs`, and repairs its tables unless they are read as stored.
-fn list(
-    method: Intake,
+pub(super) fn list(
     inputs: &[PathBuf],
     delimiter: Option<u8>,
     as_stored: bool,
 ) -> Result<Sources, DatasetError> {
-    let (scope, repairs): (_, &[_]) = match method {
-        Intake::ByName => (Scope::ByName, &[]),
-        Intake::Media => (Scope::Media, &[]),
-        Intake::ByContent { repairs } => (Scope::ByContent, repairs),
-    };
-    let mut sources = intake::list_as(inputs, scope, as_stored)?;
-    if as_stored {
-        return Ok(sources);
-    }
-    for repair in repairs {
-        match repair {
-            TableRepair::Delimiter => intake::follow_delimiter(&mut sources, delimiter)?,
-            TableRepair::Reading => intake::correct_reading(&mut sources)?,
-        }
+    let mut sources = intake::list_as(inputs, Scope::ByContent, as_stored)?;
+    if !as_stored {
+        intake::follow_delimiter(&mut sources, delimiter)?;
+        intake::correct_reading(&mut sources)?;
     }
     Ok(sources)
 }

@@ -3,8 +3,8 @@
 //! A first pass applies the rules, writes nothing, and collects the attributes of each patient.
 //! They are recoded as one more table, whose labels the release looks up by patient and attributes.
 //!
-//! From rules 6 on, a format that has ages passes the released date of its record as one more
-//! value. It gets back the label of the patient's first age there, from which later ones follow.
+//! A format that has ages passes the released date of its record as one more value. It gets back
+//! the label of the patient's first age there, from which later ones follow.
 
 mod facts;
 mod spans;
@@ -17,7 +17,6 @@ use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::rules::Rules;
 use medveil_fhir::recode::Recoder;
 use medveil_report::Warning;
 use medveil_table::{Generalisation, Observations};
@@ -71,16 +70,11 @@ type PatientRow = (String, Vec<String>);
 pub(super) struct PatientTable {
     attributes: Vec<(&'static str, Kind)>,
     preparations: Vec<Preparation>,
-    /// `None` under rules that ignore the dates of events.
-    spans: Option<Spans>,
+    spans: Spans,
     /// The attributes that are recoded. The others are removed.
     columns: Vec<usize>,
     /// Sorted, so that the result does not depend on the threads.
     rows: BTreeSet<PatientRow>,
-    /// Whether the demographics among results are removed too.
-    protects_answers: bool,
-    /// Later rules take the losses from the [account](crate::account).
-    counts_losses: bool,
     /// Whether the format has clinical events too.
     pub(super) has_events: bool,
 }
@@ -100,7 +94,7 @@ impl PatientTable {
         format: &mut dyn RecodableFormat,
         request: &Request<'_>,
         sources: impl Iterator<Item = &'a Source>,
-        spans: Option<Spans>,
+        spans: Spans,
         sees_all_dates: bool,
         job: &Job<'_>,
     ) -> Result<PatientTable, DatasetError> {
@@ -124,19 +118,7 @@ impl PatientTable {
             filled > if attributes[*at].1 == Kind::Age { rows.len() / 2 } else { 0 }
         };
         let columns = (0..attributes.len()).filter(is_used).collect();
-        let protects_answers = Rules::of_plan(request.plan).hides_implied_values;
-        let counts_losses =
-            request.rules().follows_dictionary && !request.rules().keeps_values_true;
-        Ok(PatientTable {
-            attributes,
-            preparations,
-            spans,
-            columns,
-            rows,
-            protects_answers,
-            counts_losses,
-            has_events,
-        })
+        Ok(PatientTable { attributes, preparations, spans, columns, rows, has_events })
     }
 
     /// The table to recode; `None` if no patient has an attribute.
@@ -147,16 +129,14 @@ impl PatientTable {
         for row in &self.rows {
             let facts = self.facts(row);
             table.push(&row.0, &Vec::from_iter(facts.iter().map(String::as_str)));
-            if self.spans.is_some() {
-                table.push_day(self.day(row));
-            }
+            table.push_day(self.day(row));
         }
         Some(table)
     }
 
     /// The values of the recoded attributes.
     fn facts(&self, (patient, values): &PatientRow) -> Vec<String> {
-        let span = self.spans.as_ref().map(|all| all.get(patient)).unwrap_or_default();
+        let span = self.spans.get(patient);
         self.columns.iter().map(|at| self.preparations[*at].fact(&values[*at], span)).collect()
     }
 
@@ -164,7 +144,7 @@ impl PatientTable {
     fn day(&self, (patient, values): &PatientRow) -> Option<i32> {
         match self.age().and(values.get(self.attributes.len())) {
             Some(date) => spans::day(date),
-            None => self.spans.as_ref()?.get(patient).first_day,
+            None => self.spans.get(patient).first_day,
         }
     }
 
@@ -191,15 +171,7 @@ impl PatientTable {
             let own = changed.iter().filter(|at| kept(**at) == is_kept);
             own.map(|at| self.attributes[*at].0).collect()
         };
-        let mut warnings =
-            vec![warning(&names(true), &names(false), self.protects_answers, self.spans.is_some())];
-        let is_lost = |at: &&usize| {
-            let had = labels.iter().filter(|((_, old), _)| !old[**at].is_empty());
-            let removed = had.clone().filter(|(_, new)| new[**at].is_empty());
-            self.counts_losses && 2 * removed.count() > had.count()
-        };
-        let lost = self.columns.iter().filter(is_lost);
-        warnings.extend(lost.map(|at| attribute_lost(name, self.attributes[*at].0)));
+        let warnings = vec![warning(&names(true), &names(false))];
         install_labels(labels, name, format, extract, request)?;
         Ok(RecodedPatients { is_blank, warnings })
     }
@@ -297,9 +269,7 @@ fn install(
     format: &mut dyn RecodableFormat,
     request: &Request<'_>,
 ) -> Result<(), DatasetError> {
-    if request.rules().keeps_values_true {
-        format.rebind(request, recoder.is_some())?;
-    }
+    format.rebind(request, recoder.is_some())?;
     format.set_recoder(recoder);
     Ok(())
 }
@@ -316,10 +286,12 @@ fn install_labels(
         journal.begin_recoding(name);
     }
     // An auditor's plan lacks `privacy.need`, so the journal's keys leave out what depends on it.
-    let is_as_needed = Vec::from_iter(format.attributes().iter().map(|(_, kind)| {
-        request.rules().keeps_values_true
-            && matches!(kind, Kind::Postcode | Kind::Occupation | Kind::Geography)
-    }));
+    let is_as_needed = Vec::from_iter(
+        format
+            .attributes()
+            .iter()
+            .map(|(_, kind)| matches!(kind, Kind::Postcode | Kind::Occupation | Kind::Geography)),
+    );
     let recoder: Recoder = Arc::new(move |patient: &str, values: &mut [String]| {
         let Some(journal) = extract.index().identifiers().journal() else {
             return relabel(&labels, patient, values);
@@ -334,25 +306,17 @@ fn install_labels(
     install(Some(recoder), format, request)
 }
 
-fn attribute_lost(format: &str, attribute: &str) -> Warning {
-    let en = format!("{attribute} in {format}: removed for most patients to meet the plan's limit");
-    let zh = format!("为满足方案的风险上限，{format} 中多数患者的 {attribute} 已删除");
-    Warning { code: Warning::FACT_LOST, words: Words { en, zh } }
-}
-
-fn warning(recoded: &[&str], removed: &[&str], protects_answers: bool, has_bands: bool) -> Warning {
+fn warning(recoded: &[&str], removed: &[&str]) -> Warning {
     let mut en = "local recoding removes what repeats a patient's attributes, such as further \
-                  addresses and ages at events"
+                  addresses and ages at events, and results that state race, education or other \
+                  demographics"
         .to_owned();
-    let mut zh = "局部重编码会删除重复患者属性的内容，如其他地址和事件发生时的年龄".to_owned();
-    if protects_answers {
-        en += ", and results that state race, education or other demographics";
-        zh += "，以及记有民族、文化程度等人口学信息的结果";
-    }
+    let mut zh = "局部重编码会删除重复患者属性的内容，如其他地址和事件发生时的年龄，\
+                  以及记有民族、文化程度等人口学信息的结果"
+        .to_owned();
     if !recoded.is_empty() {
-        let (mean_en, mean_zh) = if has_bands { ("", "") } else { ("averaged, ", "取均值、") };
-        en += &format!("; {mean_en}generalised or suppressed by class: {}", recoded.join(", "));
-        zh += &format!("；按等价类{mean_zh}泛化或抑制：{}", recoded.join("、"));
+        en += &format!("; generalised or suppressed by class: {}", recoded.join(", "));
+        zh += &format!("；按等价类泛化或抑制：{}", recoded.join("、"));
     }
     if !removed.is_empty() {
         en += &format!("; removed for all patients: {}", removed.join(", "));

@@ -12,7 +12,6 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_report::{Document, Report};
 use medveil_words::Words;
@@ -42,11 +41,6 @@ pub struct Request<'a> {
 }
 
 impl Request<'_> {
-    /// The behaviour that the plan selects, or that the receipt of a repeated run records.
-    pub(super) fn rules(&self) -> Rules {
-        Rules::of_run(self.plan, self.study)
-    }
-
     /// Whether the inputs are selected records of larger files. An auditor repeats single records,
     /// so their results must not depend on other records.
     pub(super) fn is_partial(&self) -> bool {
@@ -106,7 +100,7 @@ pub struct Released {
     pub unused: Vec<usize>,
 }
 
-/// A release, with the results that only Medveil's own programs read.
+/// A release, with its measured risk and its place among the deliveries of its study.
 pub struct RunOutcome {
     pub released: Released,
     /// The risk and the usefulness of the joined release.
@@ -118,7 +112,7 @@ pub struct RunOutcome {
 impl RunOutcome {
     /// The steward's report.
     pub fn document(&self, study: &Study) -> Document {
-        Document::measured(&self.released.report, study, Some(&self.measurement))
+        Document::new(&self.released.report, study, Some(&self.measurement))
     }
 
     /// How the patients differ from those of the last delivery.

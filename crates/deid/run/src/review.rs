@@ -7,7 +7,6 @@ use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
-use medveil_deid_core::rules::Rules;
 use medveil_report::{FileReport, Warning};
 use medveil_schema::{Clue, Column, Join, Table};
 use medveil_words::{Text, Words, words};
@@ -63,14 +62,14 @@ impl<'a> FileReviewer<'a> {
     }
 
     pub(super) fn add_warnings(&mut self, file: &FileReceipt, report: &mut FileReport) {
-        let FileReviewer { plan, extract, .. } = *self;
+        let extract = self.extract;
         let table = extract.schema().table(&file.path);
         for (column, what, row) in extract.notices(&file.path) {
             report.warnings.extend(match what {
                 Notice::Contradiction(_) | Notice::Copy(_) => {
                     table.and_then(|table| unanswered(table, &column, what, row))
                 }
-                _ => Some(notice(plan, &column, what, row)),
+                _ => notice(&column, what, row),
             });
         }
         if let Some(table) = table.filter(|_| file.input.records > 0) {
@@ -267,8 +266,10 @@ fn unanswered(table: &Table, header: &str, notice: Notice, record: u64) -> Optio
     is_open.then_some(Warning { code: Warning::SUSPECT_CELLS, words })
 }
 
-fn notice(plan: &Plan, column: &str, notice: Notice, record: u64) -> Warning {
+/// `None` for the objections, which [`unanswered`] words.
+fn notice(column: &str, notice: Notice, record: u64) -> Option<Warning> {
     let (code, Words { en, zh }) = match notice {
+        Notice::Contradiction(_) | Notice::Copy(_) => return None,
         Notice::Residual(kind) => (
             "residual",
             words(
@@ -298,27 +299,20 @@ fn notice(plan: &Plan, column: &str, notice: Notice, record: u64) -> Warning {
                 "部分患者的年龄或出生日期结合之后的日期可推出其属于最高龄组，已删除这些值",
             ),
         ),
-        _ if Rules::of_plan(plan).tables.escapes_formulas => (
+        Notice::Formula => (
             "formulas",
             words(
                 "an apostrophe was put before cells that a spreadsheet would run",
                 "已在会被电子表格当作公式的单元格前加上单引号",
             ),
         ),
-        _ => (
-            "formulas",
-            words(
-                "a spreadsheet would run some cells as formulas; import them as text",
-                "电子表格会把部分单元格当作公式运行；请按文本导入",
-            ),
-        ),
     };
     let column = column.escape_debug();
-    warning(
+    Some(warning(
         code,
         format!("{column}, first in record {record}: {en}"),
         format!("{column}（首见于第 {record} 条记录）：{zh}"),
-    )
+    ))
 }
 
 fn warning(code: &'static str, en: String, zh: String) -> Warning {

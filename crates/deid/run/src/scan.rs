@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::kind::Kind;
 use medveil_errors::Message;
 use medveil_schema::locator::Purpose;
 use medveil_schema::meaning::DerivedItems;
@@ -13,7 +12,6 @@ use medveil_schema::{Join, Schema};
 use serde::Serialize;
 
 use crate::check::TableSamples;
-use crate::discovery::Discovery;
 use crate::error::DatasetError;
 use crate::formats::{Format, FormatError};
 use crate::schema::InputTables;
@@ -38,17 +36,6 @@ pub struct Scanned {
     pub is_table: bool,
 }
 
-/// Scans all inputs, each column by itself, as plans without `infer` see them.
-pub fn scan(
-    inputs: &[PathBuf],
-    options: detect::Options,
-    job: &Job<'_>,
-) -> Result<Vec<Scanned>, DatasetError> {
-    let mut files = scan_sources(&Discovery::new(inputs)?.report_skipped(), options, job)?;
-    files.iter_mut().for_each(use_fhir_model);
-    Ok(files)
-}
-
 /// Gives FHIR paths the kinds that the standard defines. Fingerprints keep the detected kinds,
 /// because registered datasets bind them.
 fn use_fhir_model(file: &mut Scanned) {
@@ -62,14 +49,12 @@ fn use_fhir_model(file: &mut Scanned) {
 pub struct ExtractScan {
     /// The files. The columns of tables have the kinds of the schema.
     pub files: Vec<Scanned>,
-    /// The schema that a plan with `infer` would use.
+    /// The schema that a run would use.
     pub schema: Schema,
     /// The foreign keys, checked.
     pub joins: Vec<Join>,
     /// The sources, and the files that were left out.
     pub inputs: ScannedInputs,
-    /// For each file and column, the kind that a plan without `infer` sees.
-    pub detected_kinds: Vec<Vec<Option<Kind>>>,
 }
 
 impl ExtractScan {
@@ -87,28 +72,15 @@ pub fn scan_extract(
     options: detect::Options,
     job: &Job<'_>,
 ) -> Result<ExtractScan, DatasetError> {
-    let scan = scan_without_copies(inputs, declared, options, job)?;
-    crate::source::write_unencrypted_images(&scan.inputs.sources)?;
-    Ok(scan)
-}
-
-/// Like [`scan_extract`], but images from an archive get no readable copies on the disk.
-pub fn scan_without_copies(
-    inputs: &[PathBuf],
-    declared: &Schema,
-    options: detect::Options,
-    job: &Job<'_>,
-) -> Result<ExtractScan, DatasetError> {
     let (mut files, mut inputs) = scan_readable(inputs, options, job)?;
     files.iter_mut().for_each(use_fhir_model);
     let tables = InputTables::new(&inputs.sources, |source| source.job(job));
     let mut samples = TableSamples::default();
-    let mut inference =
-        tables.profile(medveil_schema::Classifier::Variables, &mut |file, profile| {
-            if !declared.tables().is_empty() {
-                samples.add(file, profile);
-            }
-        })?;
+    let mut inference = tables.profile(&mut |file, profile| {
+        if !declared.tables().is_empty() {
+            samples.add(file, profile);
+        }
+    })?;
     let search = VariableSearch {
         purpose: Purpose::Scan,
         plan: None,
@@ -120,8 +92,6 @@ pub fn scan_without_copies(
     let fitted = FittedDictionary::new(None, (declared.tables(), &[]), &inputs.sources, &samples);
     let schema = tables.decide(inference, &fitted.declarations(false), None)?.with_proposed_roles();
     let schema = with_places(&schema, &inputs.sources);
-    let kinds = |file: &Scanned| file.columns.iter().map(|column| column.kind).collect();
-    let detected_kinds = files.iter().map(kinds).collect();
     for file in &mut files {
         let columns = schema.table(&file.path).into_iter().flat_map(|table| &table.columns);
         for (finding, column) in file.columns.iter_mut().zip(columns) {
@@ -133,7 +103,7 @@ pub fn scan_without_copies(
     crate::meaning::complete(&mut schema, &mut index, DerivedItems::Deferred);
     let has_joins = schema.tables().len() > 1;
     let joins = if has_joins { index.joins().to_vec() } else { Vec::new() };
-    Ok(ExtractScan { files, schema, joins, inputs, detected_kinds })
+    Ok(ExtractScan { files, schema, joins, inputs })
 }
 
 pub(super) fn scan_sources(

@@ -10,11 +10,9 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::{Plan, Unmatched};
-use medveil_deid_core::rules::Rules;
-use medveil_errors::{io_error, phrase};
+use medveil_errors::Coded;
 use medveil_schema::{
-    Cells, Classifier, Column, FirstProfile, Indexer, Inference, Profile, Schema, SchemaError,
-    Table,
+    Cells, Column, FirstProfile, Indexer, Inference, Profile, Schema, SchemaError, Table,
 };
 
 use crate::cluster;
@@ -27,6 +25,7 @@ use crate::variable_reader::VariableReader;
 /// The tables of an input, sorted by name, each with the way to read it.
 pub(super) struct InputTables<'a> {
     tables: Vec<(&'a Source, Job<'a>)>,
+    /// Whether a table with too many columns is refused. A scan describes it.
     limits_size: bool,
     has_other_formats: bool,
     /// The latest year of birth that the plan would pool today, if it pools by the last date.
@@ -58,7 +57,7 @@ impl<'a> InputTables<'a> {
         // Other formats may have later dates of a patient, which the index does not see.
         let top = request.plan.top_age_at_last_date().filter(|_| !tables.has_other_formats);
         let born_by = top.map(|top| request.study.day().year() - top);
-        InputTables { limits_size: request.rules().tables.limits_size, born_by, ..tables }
+        InputTables { limits_size: true, born_by, ..tables }
     }
 
     /// For a caller that will [spill](crate::record_store::complete) the identifiers of the index.
@@ -68,20 +67,18 @@ impl<'a> InputTables<'a> {
 
     pub(super) fn infer(
         &self,
-        classifier: Classifier,
         declared: &Schema,
         patient: Option<&str>,
     ) -> Result<Schema, DatasetError> {
-        self.decide(self.profile(classifier, &mut |_, _| ())?, declared, patient)
+        self.decide(self.profile(&mut |_, _| ())?, declared, patient)
     }
 
     /// Samples every table. `each` sees the profile of each file.
     pub(super) fn profile(
         &self,
-        classifier: Classifier,
         each: &mut (dyn FnMut(&str, &Profile) + Send),
     ) -> Result<Inference, DatasetError> {
-        let mut inference = Inference::new(classifier);
+        let mut inference = Inference::new();
         let mut classify = |table: Option<(&Source, &Job<'_>, Profile)>| {
             let Some((source, job, profile)) = table else { return };
             each(&source.name, &profile);
@@ -145,16 +142,14 @@ impl<'a> InputTables<'a> {
         let has_texts = schema.tables().iter().any(|table| {
             table.columns.iter().any(|column| {
                 let rule = plan.rule_in_table(&table.file, &column.name, column.kind);
-                rule.is_some_and(|rule| plan.rules[rule].action.text_model().is_some())
+                rule.is_some_and(|rule| plan.rules[rule].action.is_heuristic())
                     || column.value_type == medveil_schema::ValueType::Narrative
             })
         });
-        Rules::of_plan(plan).follows_dictionary
-            && plan.text_model().is_some()
-            && (has_texts || self.has_other_formats)
+        plan.cleans_text() && (has_texts || self.has_other_formats)
     }
 
-    /// Without a plan, it collects no identifiers, and finds common dates as rules 3 do.
+    /// Without a plan, it collects no identifiers.
     pub(super) fn index(
         &self,
         schema: &Schema,
@@ -167,7 +162,7 @@ impl<'a> InputTables<'a> {
         let mut columns = schema.tables().iter().flat_map(|table| &table.columns);
         let has_births = columns.any(|column| column.kind == Some(Kind::BirthDate));
         let mut indexer = Indexer::new(schema)
-            .with_survey(schema, plan.is_none_or(|plan| Rules::of_plan(plan).describes_variables))
+            .with_survey(schema)
             .with_records(plan.is_some_and(|plan| self.needs_records(schema, plan)))
             .with_implied_ages(has_ages && hides_oldest)
             .with_last_years(self.born_by.filter(|_| has_births))
@@ -315,14 +310,14 @@ fn profile_from(
     Ok(profile)
 }
 
-/// The longest shift in days, if the plan shifts dates and its rules remove the rounds of a survey.
+/// The longest shift in days, if the plan shifts dates.
 pub(super) fn shift_for_rounds(plan: &Plan) -> Option<i32> {
     let actions = plan.rules.iter().map(|rule| &rule.action);
     let shifting = actions.filter(|action| action.method().change == Change::Shifted);
     let days =
         shifting.map(|action| action.parameters()["max-days"].as_i64().unwrap_or(365)).min()?;
     // Within less than a month, the first and last days of any extract would count as rounds.
-    Rules::of_plan(plan).hides_implied_values.then_some(days.clamp(30, 365) as i32)
+    Some(days.clamp(30, 365) as i32)
 }
 
 pub(super) fn read(
@@ -371,12 +366,9 @@ pub(super) fn tolerate<T>(
 }
 
 fn invalid(error: SchemaError) -> DatasetError {
-    let origin = match error {
-        SchemaError::UnknownPatient(_) => {
-            phrase!("`--subject` or the plan's `subject`", "`--subject` 或方案中的 `subject`")
-        }
-        SchemaError::UnusedDictionary(_) => phrase!("input", "输入"),
-        _ => phrase!("schema", "结构文件"),
-    };
-    DatasetError::File { file: origin.into(), error: io_error(error) }
+    match error {
+        SchemaError::UnknownPatient(_) => DatasetError::Subject(error),
+        SchemaError::UnusedDictionary(_) => DatasetError::UnusedDictionary(error),
+        _ => DatasetError::Schema(error.to_message()),
+    }
 }

@@ -3,17 +3,16 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
 use medveil_report::{FileReport, Warning};
 use medveil_words::words;
 
-/// `None` if no shifted date is released, and under older rules.
+/// `None` if no shifted date is released.
 pub(crate) fn warning(plan: &Plan, extract: &Extract, files: &[FileReport]) -> Option<Warning> {
     let has_shifted = |file: &FileReport| {
         let mut items = file.items.iter().filter(|it| Change::of(&it.action) == Change::Shifted);
         items.any(|item| item.counts.changed > 0 && !file.is_emptied(&item.place))
     };
-    if !files.iter().any(has_shifted) || !Rules::of_plan(plan).shifts_every_date {
+    if !files.iter().any(has_shifted) {
         return None;
     }
     let words = match plan.truncation().zip(extract.index().period()) {

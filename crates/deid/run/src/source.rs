@@ -9,7 +9,6 @@ use std::sync::Arc;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::kind::Kind;
 use medveil_dicom::Image;
 use medveil_documents::Container;
 use medveil_errors::{Coded, Message};
@@ -54,7 +53,7 @@ pub struct Source {
     pub(super) packing: Packing,
     /// The parts of its workbook that people do not see.
     pub hidden: Hidden,
-    /// Whether it is read as registered datasets and earlier receipts require: Parquet with its
+    /// Whether it is read as registered datasets require: Parquet with its
     /// stored types, each part as a table, and kinds from the first records alone.
     pub(super) as_stored: bool,
     /// The Parquet table, unless it is read with its stored types.
@@ -76,8 +75,6 @@ pub struct Source {
     pub(super) missing_part: Option<u32>,
     /// The delimiter of converted text.
     pub(super) delimiter: u8,
-    /// The kinds that whole columns show, where the first records suggest others.
-    pub(super) kinds: Option<Arc<BTreeMap<String, Option<Kind>>>>,
     /// Whether the run repeats a legacy release that a cluster wrote in parts.
     pub(super) in_parts: bool,
     /// Whether it was found in a folder or an archive, and so may be withheld.
@@ -88,7 +85,7 @@ pub struct Source {
     pub(super) encoding: Option<Encoding>,
     /// The encoding and labels of a statistical file, if a cut character has hidden them.
     pub(super) uncut: Option<(Encoding, BTreeMap<String, String>)>,
-    /// The text of a statistical file as rules 4 read it, if that differs.
+    /// The text of a statistical file with its corrections, if it has any.
     pub(super) corrected: Option<SpoolFile>,
     /// The number of rows above the header, if it is known.
     pub(super) rows_above: Option<u32>,
@@ -176,7 +173,6 @@ impl Source {
             missing_part: None,
             before_quoting: None,
             delimiter: b',',
-            kinds: None,
             in_parts: false,
             in_folder: false,
             origin: None,
@@ -533,28 +529,11 @@ impl Sources {
     }
 }
 
-/// Lists the data of `inputs`: single files, folders with all their content, and workbooks with
-/// each of their tables. `visits.xlsx/Inpatients` names one sheet.
-pub fn discover(inputs: &[PathBuf]) -> Result<Sources, SourceError> {
-    let sources = intake::list(inputs, Scope::ByName)?.strict()?;
-    write_unencrypted_images(&sources.files)?;
-    Ok(sources)
-}
-
-/// Lets other programs open the path of each image that came from an archive.
-pub(crate) fn write_unencrypted_images(sources: &[Source]) -> Result<(), SourceError> {
-    for source in sources {
-        let written = source.unpacked_images.write_unencrypted();
-        written.map_err(|error| read_error(&source.path, error))?;
-    }
-    Ok(())
-}
-
 /// Lists the files of `inputs` that contain data without a container. Workbooks in folders are
 /// skipped.
 ///
 /// # Errors
-/// The errors of [`discover`], and a workbook that is named itself.
+/// The errors of [`Discovery::new`](crate::Discovery::new), and a workbook that is named itself.
 pub fn discover_plain(inputs: &[PathBuf]) -> Result<Sources, SourceError> {
     intake::list(inputs, Scope::Registered)?.strict()
 }
@@ -775,7 +754,7 @@ mod tests {
         file(folder.path(), "b/x.csv", b"a\n1\n");
         file(folder.path(), "a.csv", b"a\n1\n");
         file(folder.path(), "readme.md", b"hello");
-        let sources = discover(&[folder.path().to_owned()]).unwrap();
+        let sources = intake::list(&[folder.path().to_owned()], Scope::ByName).unwrap();
         let names: Vec<&str> = sources.files.iter().map(|source| source.name.as_str()).collect();
         assert_eq!(names, ["a.csv", "b/x.csv"]);
         assert_eq!(sources.skipped, ["readme.md"]);
@@ -786,6 +765,6 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (a, b) =
             (file(folder.path(), "1/x.csv", b"a\n"), file(folder.path(), "2/x.csv", b"a\n"));
-        assert!(matches!(discover(&[a, b]), Err(SourceError::Twice { .. })));
+        assert!(matches!(intake::list(&[a, b], Scope::ByName), Err(SourceError::Twice { .. })));
     }
 }

@@ -69,14 +69,6 @@ impl NamedHandles {
         Arc::make_mut(&mut self.files).push((path.clone(), content.data.clone()));
         Ok(path)
     }
-
-    /// Replaces each handle by a readable copy, for callers that open the paths themselves.
-    pub(super) fn write_unencrypted(&self) -> io::Result<()> {
-        for (path, data) in &*self.files {
-            io::copy(&mut data.open(), &mut File::create(path)?)?;
-        }
-        Ok(())
-    }
 }
 
 impl PartialEq for NamedHandles {

@@ -131,25 +131,6 @@ impl Stage {
         Ok(Stage { folder, destination: output, overwrite })
     }
 
-    /// Like [`Stage::new`]. It also replaces output of version 0.2, which has no list of its files,
-    /// if `is_output` recognises each of them by its relative path and its first bytes.
-    pub fn recognising(
-        destination: &Path,
-        inputs: &[PathBuf],
-        overwrite: bool,
-        is_output: &dyn Fn(&str, &[u8]) -> bool,
-    ) -> Result<Stage, StageError> {
-        match Stage::new(destination, inputs, overwrite) {
-            Err(StageError::Write { error, .. })
-                if error.kind() == io::ErrorKind::DirectoryNotEmpty
-                    && own_files::adopt(destination, is_output).unwrap_or(false) =>
-            {
-                Stage::new(destination, inputs, overwrite)
-            }
-            other => other,
-        }
-    }
-
     /// The folder to write into.
     pub fn path(&self) -> &Path {
         self.folder.path()

@@ -30,7 +30,6 @@ pub(super) struct FileTerms<'a> {
 impl<'a> FileTerms<'a> {
     pub(super) fn new(request: &Request<'a>, source: &Source, job: &Job<'_>) -> FileTerms<'a> {
         let mut keys = file_keys(request.study, &source.name, &request.output_leaf_key);
-        keys.kinds.clone_from(&source.kinds);
         let Some(settled) = request.settled.get(&source.name) else {
             return FileTerms { keys, hints: source.hints(job.hints), patient: None };
         };

@@ -10,7 +10,7 @@ use medveil_deid_core::detect::Options;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Invalid, Plan};
 use medveil_documents::DocumentError;
-use medveil_errors::{Coded, Message, io_error, phrase};
+use medveil_errors::{Coded, Message, phrase};
 use medveil_fhir::{FhirFileError, RecordFault};
 use medveil_hl7::{Fault, FileError};
 use medveil_report::Warning;
@@ -18,12 +18,11 @@ use medveil_words::{Words, counted};
 
 use crate::error::{DatasetError, is_malformed};
 use crate::input_versions::InputVersions;
-use crate::intake::Scope;
 use crate::request::{Request, RunOutcome};
 use crate::scan::{Scanned, scan_checked, scan_sources};
 use crate::source::{Source, Sources};
 use crate::study_record::StudyRecord;
-use crate::{intake, pipeline};
+use crate::{pipeline, prepare};
 
 /// Runs the plan into the empty `folder`, without unreadable files if the plan allows that.
 pub(super) fn release_readable(
@@ -89,10 +88,10 @@ pub struct ScannedInputs {
     /// The files that hold no data.
     pub skipped: Vec<String>,
     /// The files that cannot be read, or only in part, each with the reason.
-    pub unreadable: Vec<(String, String)>,
+    pub unreadable: Vec<(String, Message)>,
 }
 
-/// Scans the files that a built-in plan would release, and lists the others.
+/// Scans the files that a run would release, and lists the others.
 ///
 /// # Errors
 /// A fault of a file that is named itself, or the first fault if no file can be read.
@@ -101,9 +100,7 @@ pub(super) fn scan_readable(
     options: Options,
     job: &Job<'_>,
 ) -> Result<(Vec<Scanned>, ScannedInputs), DatasetError> {
-    let mut found = intake::list(inputs, Scope::ByContent)?;
-    intake::follow_delimiter(&mut found, job.hints.delimiter)?;
-    intake::correct_reading(&mut found)?;
+    let mut found = prepare::list(inputs, job.hints.delimiter, false)?;
     let (mut unreadable, mut first_error) = (found.take_unreadable(), None);
     let (mut files, mut sources) = (Vec::new(), Vec::new());
     for source in found.files {
@@ -111,7 +108,8 @@ pub(super) fn scan_readable(
             Ok((scanned, damaged)) => {
                 let is_lost = scanned.columns.is_empty() && damaged.len() >= source.images.len();
                 if let Some((file, cause)) = damaged.first().filter(|_| is_lost) {
-                    let error = DatasetError::File { file: file.clone(), error: io_error(cause) };
+                    let error =
+                        DatasetError::Unusable { file: file.clone(), reason: cause.clone() };
                     // As in a run, a damaged image never stops the other inputs.
                     if !source.in_folder && source.images.is_empty() {
                         return Err(error);
@@ -130,7 +128,6 @@ pub(super) fn scan_readable(
             }
         }
     }
-    let unreadable = unreadable.into_iter().map(|(file, reason)| (file, reason.into())).collect();
     match first_error {
         Some(error) if files.is_empty() => Err(error),
         _ => Ok((files, ScannedInputs { sources, skipped: found.skipped, unreadable })),

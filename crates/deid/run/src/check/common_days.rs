@@ -30,14 +30,10 @@ impl<'a> Inspection<'a> {
             || plan.relies_on_shift()
     }
 
-    /// There are none under older rules.
     pub(super) fn common_days(&self) -> CommonDays {
         let longest_shift = shift_for_rounds(self.plan);
-        let dated = || {
-            self.places().filter(|at| {
-                self.may_change && self.column(*at).is_date() && self.is_secret_date(*at)
-            })
-        };
+        let dated =
+            || self.places().filter(|at| self.column(*at).is_date() && self.is_secret_date(*at));
         let mut places: BTreeSet<ColumnId> =
             dated().filter(|place| self.has_common_days(*place, longest_shift)).collect();
         let evident: BTreeSet<String> =
@@ -70,8 +66,7 @@ impl<'a> Inspection<'a> {
         };
         // If the table has none of those columns now, nothing shows the day.
         let is_hidden = || recalled.common.is_empty() || recalled.common.iter().any(has_faded);
-        (self.may_change && !recalled.new_numbers.is_empty() && is_hidden())
-            .then_some(&recalled.new_numbers)
+        (!recalled.new_numbers.is_empty() && is_hidden()).then_some(&recalled.new_numbers)
     }
 
     /// A question stays open until it is answered, also if the evidence was in an earlier release.
@@ -80,9 +75,7 @@ impl<'a> Inspection<'a> {
             let recalled = self.recalled.get(&self.tables[place.0].file);
             recalled.is_some_and(|recalled| recalled.emptied.contains(&self.column(*place).name))
         };
-        for place in
-            self.places().filter(|at| self.may_change && is_recalled(at)).collect::<Vec<_>>()
-        {
+        for place in self.places().filter(|at| is_recalled(at)).collect::<Vec<_>>() {
             let evidence = words!(
                 "was emptied in an earlier release of this study, whose report gives the reason",
                 "在本研究此前的发布中已被清空，原因见当时的报告"

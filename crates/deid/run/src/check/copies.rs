@@ -120,12 +120,8 @@ impl<'a> Inspection<'a> {
         shared_labels: usize,
     ) -> Option<ColumnDisclosure> {
         let found = protected.disclosed_by(kept, shared_labels);
-        if !self.follows_dictionary {
-            return found;
-        }
         let is_finer = self.sample(place).labels.len() > protected.sample.labels.len();
-        if self.describes_variables
-            && (is_finer || found.is_none())
+        if (is_finer || found.is_none())
             && let Some(named) = protected.sex_named_by(kept)
         {
             // The measured risk counts the words that a person has chosen to release.

@@ -59,7 +59,6 @@ pub(super) struct ValueInclusion {
 pub(super) struct CandidateIndex<'a> {
     pub(super) all: Vec<JoinCandidate<'a>>,
     parents: HashMap<u64, Vec<usize>>,
-    follows_dictionary: bool,
 }
 
 /// Bounds the work for each column where many tables number their rows from 1.
@@ -90,7 +89,7 @@ impl<'a> JoinCandidate<'a> {
 }
 
 impl<'a> CandidateIndex<'a> {
-    pub(super) fn new(all: Vec<JoinCandidate<'a>>, follows_dictionary: bool) -> Self {
+    pub(super) fn new(all: Vec<JoinCandidate<'a>>) -> Self {
         let mut parents: HashMap<u64, Vec<usize>> = HashMap::new();
         for (at, parent) in all.iter().enumerate().filter(|(_, column)| column.is_parent) {
             for hash in &parent.values.hashes {
@@ -98,7 +97,7 @@ impl<'a> CandidateIndex<'a> {
                 holders.extend((holders.len() < PARENTS_PER_VALUE).then_some(at));
             }
         }
-        CandidateIndex { all, parents, follows_dictionary }
+        CandidateIndex { all, parents }
     }
 
     /// The parents that have nine in ten of a column's values: the strongest, then the smallest.
@@ -109,7 +108,7 @@ impl<'a> CandidateIndex<'a> {
     pub(super) fn including(&self, child: usize) -> Vec<ValueInclusion> {
         // The smallest hashes are in the sample of every column that has the value.
         let own = &self.all[child];
-        let is_loose_key = self.follows_dictionary && !own.is_parent && own.integers.is_none();
+        let is_loose_key = !own.is_parent && own.integers.is_none();
         let allows_part =
             matches!(own.exposure, KeyExposure::Kept | KeyExposure::Cleaned) || is_loose_key;
         let probes =
@@ -130,9 +129,7 @@ impl<'a> CandidateIndex<'a> {
             }
             let is_partial = missing * 9 > shared.len();
             let is_enough = may_be_partial && shared.len() >= 10 && missing <= 2 * shared.len();
-            // Numbers among other codes are still numbers: ICD-9 has `4019` beside `V5861`.
-            let are_numbers = self.follows_dictionary || own.integers.is_some();
-            let strength = || strength(own, other, &shared, are_numbers);
+            let strength = || strength(own, other, &shared);
             let strength = (!is_partial || is_enough).then(strength)??;
             let found = ValueInclusion { parent, strength, shared: shared.len(), is_partial };
             let needs_proof = is_partial || own.exposure == KeyExposure::Cleaned;
@@ -162,9 +159,9 @@ fn strength(
     child: &JoinCandidate<'_>,
     parent: &JoinCandidate<'_>,
     shared: &[&str],
-    are_numbers: bool,
 ) -> Option<JoinStrength> {
-    let Some(all) = parent.integers.as_ref().filter(|_| are_numbers) else {
+    // Numbers among the child's other codes are still numbers: ICD-9 has `4019` beside `V5861`.
+    let Some(all) = &parent.integers else {
         let is_long = shared.iter().all(|text| text.len() >= 3);
         return (is_long && shared.len() >= 3).then_some(JoinStrength::Distinctive);
     };

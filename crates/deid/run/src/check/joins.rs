@@ -21,7 +21,7 @@ impl<'a> Inspection<'a> {
     /// Returns each referencing column with its parent.
     pub(super) fn check_joins(&mut self) -> BTreeMap<ColumnId, ColumnId> {
         let candidates = self.places().filter_map(|at| self.candidate(at)).collect();
-        let candidates = CandidateIndex::new(candidates, self.follows_dictionary);
+        let candidates = CandidateIndex::new(candidates);
         let (mut primaries, mut referenced) = (BTreeMap::new(), BTreeSet::new());
         for place in self.places() {
             match self.column(place) {
@@ -77,7 +77,7 @@ impl<'a> Inspection<'a> {
         let place = |found: &ValueInclusion| all.all[found.parent].place;
         let mut found = all.including(at);
         let own = self.treatment(child);
-        if self.follows_dictionary && is_clinical(self.column(child)) {
+        if is_clinical(self.column(child)) {
             found.retain(|found| {
                 found.strength == JoinStrength::Distinctive && !found.is_partial
                     || self.treatment(place(found)).is_kept()

@@ -46,8 +46,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::extract::Recalled;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::Study;
-use medveil_errors::{Message, io_error, message, phrase};
-use medveil_report::{Report, Warning};
+use medveil_errors::{Message, message};
+use medveil_report::Warning;
 use medveil_schema::{Column, Schema, Table};
 use medveil_words::{Words, words};
 
@@ -64,7 +64,7 @@ use crate::error::DatasetError;
 use crate::source::Source;
 
 /// Checks what the plan would make of the tables under the `inferred` schema. Returns the schema
-/// to release with: from rules version 4 on, it protects and joins what the check has found.
+/// to release with, which protects and joins what the check has found.
 pub(crate) fn inspect(
     request: &Request<'_>,
     sources: &[Source],
@@ -75,9 +75,6 @@ pub(crate) fn inspect(
     let mut inspection = Inspection {
         plan: request.plan,
         study: request.study,
-        may_change: request.rules().checks_release,
-        follows_dictionary: request.rules().follows_dictionary,
-        describes_variables: request.rules().describes_variables,
         tables: inferred.tables().to_vec(),
         declared,
         samples,
@@ -105,9 +102,7 @@ pub(crate) fn inspect(
     for table in 0..inspection.tables.len() {
         inspection.check_copies(table, inspection.partner(table, &parents), &common);
     }
-    if inspection.follows_dictionary {
-        inspection.check_contents();
-    }
+    inspection.check_contents();
     inspection.ask_about_recalled();
     let doubts = inferred.doubts();
     let mut refusals = inspection.merged_patients(&doubts);
@@ -117,9 +112,7 @@ pub(crate) fn inspect(
     inspection.name_uncompared();
     let in_cells = inspection.sampled_identifiers();
     let mut doubts = outcome::doubts(&inspection.questions, sources);
-    if request.rules().describes_variables {
-        inspection.demote(&mut doubts);
-    }
+    inspection.demote(&mut doubts);
     inspection.forget_unlisted(&mut joins);
     let Inspection { tables, questions, mut disputes, warnings, emptied_durations, .. } =
         inspection;
@@ -152,16 +145,13 @@ pub(crate) fn check_answers(declared: &Schema, samples: &TableSamples) -> Result
         };
         if let Some(answer) = table.columns.iter().find(is_gone) {
             let (file, name) = (&table.file, answer.name.escape_debug().to_string());
-            let error = io_error(message!(
+            return Err(DatasetError::Schema(message!(
                 "schema.no_column",
                 "it has an answer about `{name}`, but {file} no longer has this column; correct \
                  the name if the column was renamed, or delete its line",
                 "其中有关于 `{name}` 的回答，但 {file} 已没有此列；若该列已改名请更正列名，\
                  否则请删除该行"
-            ));
-            return Err(DatasetError::File {
-                file: phrase!("schema", "结构文件").into(), error
-            });
+            )));
         }
     }
     Ok(())
@@ -182,11 +172,7 @@ pub(crate) fn require_review(
     if reasons.is_empty() {
         return Ok(());
     }
-    let reasons = reasons.into_iter();
-    Err(DatasetError::Refused {
-        reasons: reasons.map(|words| Message::from(words).into_string(request.language)).collect(),
-        report: Box::new(Report::new(request.plan, request.study.id(), Vec::new())),
-    })
+    Err(DatasetError::refused_early(request, reasons.into_iter().map(Message::from).collect()))
 }
 
 /// The index of a table in the schema, and of a column in it.
@@ -196,10 +182,6 @@ type ColumnId = (usize, usize);
 struct Inspection<'a> {
     plan: &'a Plan,
     study: &'a Study,
-    /// Older rules must repeat their releases, so under them the check only reports.
-    may_change: bool,
-    follows_dictionary: bool,
-    describes_variables: bool,
     tables: Vec<Table>,
     /// The steward's declarations, by input file.
     declared: &'a Schema,
@@ -271,7 +253,7 @@ impl<'a> Inspection<'a> {
     }
 
     fn is_confirmed(&self, place: ColumnId) -> bool {
-        self.follows_dictionary && self.column(place).is_confirmed_by_person()
+        self.column(place).is_confirmed_by_person()
     }
 
     /// Notes firm evidence against a column, if it is confirmed.
@@ -308,7 +290,7 @@ impl<'a> Inspection<'a> {
     }
 }
 
-/// `Column` cannot be built with `..` outside its crate.
+/// The column after an edit.
 fn edited(mut column: Column, edit: impl FnOnce(&mut Column)) -> Column {
     edit(&mut column);
     column

@@ -17,9 +17,7 @@ use medveil_deid_core::kind::Text;
 use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
-use medveil_deid_core::rules::Rules;
 use medveil_report::{FileReport, LocalRecoding, changed_analyses};
-use medveil_risk::Linker;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Schema, Table, ValueType};
 use medveil_table::TraitOutcome;
@@ -50,16 +48,13 @@ impl<'a> DataDictionary<'a> {
         file: &FileReceipt,
         report: &FileReport,
         variables: &[Variable],
-        linker: Option<&Linker>,
     ) {
         let plan = self.0[0].plan;
-        let changes = Rules::of_plan(plan)
-            .follows_dictionary
-            .then(|| consequences::of_table(plan, table, file, report, variables, linker));
-        self.0.iter_mut().for_each(|edition| edition.add(table, file, changes.as_deref()));
+        let changes = consequences::of_table(plan, table, file, report, variables);
+        self.0.iter_mut().for_each(|edition| edition.add(table, file, &changes));
     }
 
-    /// Writes it into a release. Before rules 6, only tables have one.
+    /// Writes it into a release.
     pub(super) fn write(
         self,
         folder: &Path,
@@ -67,14 +62,8 @@ impl<'a> DataDictionary<'a> {
         measurement: &Measurement,
         traits: &[TraitOutcome],
     ) -> Result<(), DatasetError> {
-        let LanguageEdition { plan, schema, language, .. } = self.0[1];
-        let covers_records = Rules::of_plan(plan).keeps_values_true;
-        if schema.tables().is_empty() && !covers_records {
-            return Ok(());
-        }
-        let records = Vec::from_iter(
-            reports.iter().filter(|file| covers_records && file.assessment.is_none()),
-        );
+        let language = self.0[1].language;
+        let records = Vec::from_iter(reports.iter().filter(|file| file.assessment.is_none()));
         let (warning, bands) = (changed_analyses(&measurement.usefulness), Bands::new(traits));
         let editions = self.0.map(|edition| {
             let language = edition.language;
@@ -97,7 +86,6 @@ impl<'a> DataDictionary<'a> {
 /// The dictionary in one language. Files with equal columns share one table.
 struct LanguageEdition<'a> {
     plan: &'a Plan,
-    schema: &'a Schema,
     language: Language,
     /// The primary column of each key.
     parents: BTreeMap<&'a Option<String>, String>,
@@ -113,14 +101,12 @@ impl<'a> LanguageEdition<'a> {
             let primaries = table.columns.iter().filter(|column| column.primary);
             parents.extend(primaries.map(|column| (&column.key, table.qualify(&column.name))));
         }
-        Self { plan, schema, language, parents, sections: BTreeMap::new(), is_recoded: false }
+        Self { plan, language, parents, sections: BTreeMap::new(), is_recoded: false }
     }
 
-    /// Older rules state no `changes`.
-    fn add(&mut self, table: &Table, file: &FileReceipt, changes: Option<&[ChangeNote]>) {
+    fn add(&mut self, table: &Table, file: &FileReceipt, changes: &[ChangeNote]) {
         let Self { plan, language, .. } = *self;
-        let more = changes.map_or("", |_| CHANGES.in_language(language));
-        let head = [HEAD.in_language(language), more].concat();
+        let head = HEAD.in_language(language);
         let rule = "|---".repeat(head.matches('|').count() - 1);
         let mut text = format!("{}\n\n{head}\n{rule}|\n", introduction(table, language));
         let changed = file.search.as_ref().filter(|search| search.changed());
@@ -144,12 +130,10 @@ impl<'a> LanguageEdition<'a> {
                 &label(table, column, language),
             ];
             let _ = write!(text, "| {} |", cells.map(escaped).join(" | "));
-            if let Some(ChangeNote { share, effects }) = changes.map(|all| &all[at]) {
-                let effects = Vec::from_iter(effects.iter().map(|it| it.in_language(language)));
-                let effects = effects.join(SEPARATOR.in_language(language));
-                let _ = write!(text, " {share} | {effects} |");
-            }
-            text.push('\n');
+            let ChangeNote { share, effects } = &changes[at];
+            let effects = Vec::from_iter(effects.iter().map(|it| it.in_language(language)));
+            let effects = effects.join(SEPARATOR.in_language(language));
+            let _ = writeln!(text, " {share} | {effects} |");
         }
         self.is_recoded |= local.is_some();
         self.sections.entry(text).or_default().push(escaped(&file.path));
@@ -183,8 +167,7 @@ impl<'a> LanguageEdition<'a> {
         }
         if self.is_recoded {
             let title = self.language.say("Recoding", "重编码说明");
-            let caveat = LocalRecoding::caveat(Rules::of_plan(self.plan).keeps_values_true)
-                .in_language(self.language);
+            let caveat = LocalRecoding::CAVEAT.in_language(self.language);
             let _ = writeln!(out, "\n## {title}\n\n{caveat}");
         }
         out
@@ -296,10 +279,10 @@ const OLDEST: Text = Text {
     zh: "最高龄组的出生年份是界限值或典型值，并非本人的取值。\n",
 };
 const HEAD: Text = Text {
-    en: "| column | source type | kind | treatment | references | label |",
-    zh: "| 列 | 原始类型 | 种类 | 处理方式 | 引用 | 说明 |",
+    en: "| column | source type | kind | treatment | references | label | cells changed | \
+         consequence |",
+    zh: "| 列 | 原始类型 | 种类 | 处理方式 | 引用 | 说明 | 改动比例 | 对分析的影响 |",
 };
-const CHANGES: Text = Text::new(" cells changed | consequence |", " 改动比例 | 对分析的影响 |");
 const CONTENT: Text = Text { en: "Study content", zh: "研究内容" };
 const SEPARATOR: Text = Text { en: "; ", zh: "；" };
 const COARSER: Text = Text { en: "generalised for privacy", zh: "为满足隐私要求已泛化" };

@@ -15,8 +15,8 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle;
 use medveil_deid_core::relabel::{Labeller, VisitLabels, is_waiting};
+use medveil_documents::Container;
 use medveil_documents::cda::{ATTRIBUTES, Cda, People};
-use medveil_documents::{Container, Reading};
 use medveil_fhir::recode::Recoder;
 
 use super::cda_rules::{CdaOutcome, CdaRules};
@@ -56,11 +56,10 @@ impl CdaDocuments {
         if !sources.iter().copied().any(is_cda) {
             return Ok(None);
         }
-        let (sources, reading) =
-            (sources.iter().take_while(|_| job.check().is_ok()), documents::reading(request));
+        let sources = sources.iter().take_while(|_| job.check().is_ok());
         let links = DocumentPatients::new(sources.filter_map(|source| {
             let found = source.patient.as_ref().map(|found| found.number.as_str());
-            Some((people(source, reading, job)?.numbers, found))
+            Some((people(source, job)?.numbers, found))
         }));
         let (rules, patients) = (CdaRules::new(request)?, assessor_of_patients(spec(), request));
         Ok(Some(Self {
@@ -101,9 +100,7 @@ impl CdaDocuments {
         Ok(SourceChanges {
             rules: outcome.counts.into_iter().collect(),
             loss: outcome.loss,
-            warnings: documents::omission(outcome.omitted, documents::reading(task.request))
-                .into_iter()
-                .collect(),
+            warnings: documents::omission(outcome.omitted).into_iter().collect(),
             ..texts::write(task, FORMAT, &bytes, outcome.xml.as_bytes(), job)?
         })
     }
@@ -115,7 +112,7 @@ impl CdaDocuments {
 
     /// Shows the values of a document before and after their labels.
     fn amend(&self, amendments: &Amendments, outcome: &CdaOutcome) {
-        if outcome.xml.is_empty() && amendments.is_complete() {
+        if outcome.xml.is_empty() {
             for (rule, counts) in &outcome.counts {
                 let values = (0..counts.kept + counts.changed).filter_map(|_| rule.zip(Some(())));
                 amendments.compare(values, []);
@@ -140,10 +137,8 @@ impl CdaDocuments {
     ) -> Result<(Vec<u8>, CdaOutcome), DatasetError> {
         let unreadable =
             |error| DatasetError::File { file: source.path.display().to_string(), error };
-        let reading = documents::reading(request);
-        let opened = documents::open(source, Container::Cda, reading, job).map_err(unreadable)?;
+        let opened = documents::open(source, Container::Cda, job).map_err(unreadable)?;
         let document = Cda::parse(&opened.text).map_err(|error| unreadable(error.into()))?;
-        let document = document.with_reading(reading);
         let (people, leaf) = (document.people(), merkle::leaf(&keys.input_leaves, &opened.bytes));
         let found = source.patient.as_deref();
         let by_path = request.plan.notes.map(|n| (n.kind, text_names::patient(n, source)));
@@ -212,10 +207,9 @@ pub(crate) fn is_cda(source: &Source) -> bool {
 }
 
 /// The people of a CDA source. Faults are left to the release, which reports them.
-pub(crate) fn people(source: &Source, reading: Reading, job: &Job<'_>) -> Option<People> {
-    let opened =
-        is_cda(source).then(|| documents::open(source, Container::Cda, reading, job))?.ok()?;
-    Some(Cda::parse(&opened.text).ok()?.with_reading(reading).people())
+pub(crate) fn people(source: &Source, job: &Job<'_>) -> Option<People> {
+    let opened = is_cda(source).then(|| documents::open(source, Container::Cda, job))?.ok()?;
+    Some(Cda::parse(&opened.text).ok()?.people())
 }
 
 /// The places of a document, as if they were columns.

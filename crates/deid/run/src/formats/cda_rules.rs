@@ -34,8 +34,6 @@ pub(super) struct CdaRules {
     is_recoded: bool,
     unmatched: Unmatched,
     invalid: Invalid,
-    /// Whether recoding also removes the demographics among results.
-    protects_answers: bool,
     relies_on_shift: bool,
     removes_export_stamps: bool,
     list: Option<Arc<KnownList>>,
@@ -86,8 +84,6 @@ impl CdaRules {
             is_recoded: false,
             unmatched: request.plan.head.unmatched,
             invalid: request.plan.head.invalid,
-            protects_answers: medveil_deid_core::rules::Rules::of_plan(request.plan)
-                .hides_implied_values,
             relies_on_shift: request.plan.relies_on_shift(),
             removes_export_stamps: request.plan.common_shift().is_some(),
             list: request.study.known().cloned(),
@@ -155,7 +151,7 @@ impl CdaRules {
         let written = document.rewrite(&mut |field| match (field.attribute, field.kind) {
             (Some(at), _) => Some(after[at].clone()),
             (_, Some(kind)) if repeats(kind) => pass.remove(),
-            _ if field.is_answer && recoder.is_some() && self.protects_answers => pass.remove(),
+            _ if field.is_answer && recoder.is_some() => pass.remove(),
             _ => {
                 let new = pass.decide(field);
                 pass.outcome.flat.add(field, new.as_deref().unwrap_or_default());
@@ -319,9 +315,7 @@ impl DocumentPass<'_> {
 const STATE: &str = "state";
 
 fn state_rule(request: &Request<'_>, is_recoded: bool) -> Result<Option<BoundRule>, DatasetError> {
-    if !request.rules().records.guards_fields {
-        Ok(None)
-    } else if is_recoded {
+    if is_recoded {
         BoundRule::unpooled(request, Kind::Geography, STATE)
     } else {
         BoundRule::new(request, Kind::Geography, STATE)

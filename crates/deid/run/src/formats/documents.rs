@@ -6,14 +6,13 @@ use std::path::Path;
 
 use medveil_deid_core::csv::encoding::{Encoding, note_text};
 use medveil_deid_core::job::Job;
-use medveil_documents::{Container, DocumentError, MAX_SIZE, Reading, decode_markup, json_lines};
+use medveil_documents::{Container, DocumentError, MAX_SIZE, decode_markup, json_lines};
 use medveil_report::Warning;
 use medveil_scratch::{Content, Spool};
 use medveil_words::Words;
 
 use super::recognise::ends_in;
 use super::{Format, sheets};
-use crate::request::Request;
 use crate::source::{Source, SourceError, Sources, bare};
 use crate::spool::SpoolFile;
 
@@ -32,7 +31,6 @@ pub(super) struct OpenDocument {
 pub(super) fn open(
     source: &Source,
     container: Container,
-    reading: Reading,
     job: &Job<'_>,
 ) -> io::Result<OpenDocument> {
     if source.size > MAX_SIZE as u64 {
@@ -44,13 +42,8 @@ pub(super) fn open(
     if container == Container::Cda {
         return Ok(OpenDocument { text: decode_markup(&bytes, &fallback)?, bytes, omitted: 0 });
     }
-    let extracted = container.read(&bytes, &fallback, reading)?;
+    let extracted = container.extract(&bytes, &fallback)?;
     Ok(OpenDocument { bytes, text: extracted.text, omitted: extracted.omitted })
-}
-
-/// The version of the readers that a run follows.
-pub(crate) fn reading(request: &Request<'_>) -> Reading {
-    Reading::new(request.rules().records.judges_content)
 }
 
 /// The extension of a source in the release.
@@ -87,20 +80,13 @@ pub(crate) fn table(path: &Path, name: &str, lines: Content) -> io::Result<Sourc
 }
 
 /// The warning that a document had more than its release.
-pub(super) fn omission(count: usize, reading: Reading) -> Option<Warning> {
-    let words = if reading == Reading::Current {
-        Words {
-            en: format!(
-                "images, attachments, form fields, struck-out passages, or unknown symbols or \
+pub(super) fn omission(count: usize) -> Option<Warning> {
+    let words = Words {
+        en: format!(
+            "images, attachments, form fields, struck-out passages, or unknown symbols or \
                  elements that were left out: {count}"
-            ),
-            zh: format!("{count} 处图像、附件、表单域、划去的文字、未知符号或未知元素未予发布"),
-        }
-    } else {
-        Words {
-            en: "images, attachments, form fields or unknown elements were left out".to_owned(),
-            zh: "图像、附件、表单域或未知元素未予发布".to_owned(),
-        }
+        ),
+        zh: format!("{count} 处图像、附件、表单域、划去的文字、未知符号或未知元素未予发布"),
     };
     (count > 0).then_some(Warning { code: "content-omitted", words })
 }

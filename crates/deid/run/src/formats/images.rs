@@ -22,7 +22,7 @@ use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms};
 use medveil_errors::{Coded, Message};
 use medveil_report::Warning;
 use medveil_table::Written;
-use medveil_words::{Text, Words, words};
+use medveil_words::{Words, words};
 
 use super::contract::{Extent, Facts, FileFormat, Structure};
 use super::layout::{Layout, Placed, RecordAccess, RecordIndex};
@@ -283,7 +283,7 @@ impl RecordFormat for ImageRun {
             dropped_records: Vec::new(),
             origins: Some(done.origins),
         };
-        changes.warnings.extend(lost_documents(self.executor.take_lost_documents(), request));
+        changes.warnings.extend(lost_documents(self.executor.take_lost_documents()));
         crate::studies::completeness::check(&source.images, &folder, &mut changes)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
         Ok(changes)
@@ -303,18 +303,14 @@ impl RecordFormat for ImageRun {
     }
 }
 
-fn lost_documents(count: u64, request: &Request<'_>) -> Option<Warning> {
-    let Text { en, zh } = match request.rules().records.judges_content {
-        true => Text::new("withheld", "未发布"),
-        false => Text::new("released without it", "发布时已清空其中的文档"),
-    };
+fn lost_documents(count: u64) -> Option<Warning> {
     let words = Words {
         en: format!(
-            "DICOM objects that hold a PDF or another document, {en}: {count}; export the \
+            "DICOM objects that hold a PDF or another document, withheld: {count}; export the \
              documents as files to release their text"
         ),
         zh: format!(
-            "{count} 个 DICOM 对象封装了 PDF 等文档，{zh}；如需发布其文字，请将文档导出为文件"
+            "{count} 个 DICOM 对象封装了 PDF 等文档，未发布；如需发布其文字，请将文档导出为文件"
         ),
     };
     (count > 0).then_some(Warning { code: "documents-lost", words })

@@ -147,8 +147,7 @@ struct MessageRun {
     executor: Executor,
     patients: Assessor,
     tally: Tally,
-    /// `None` under earlier rules, which must give the same report.
-    content: Option<ContentTally>,
+    content: ContentTally,
 }
 
 impl MessageRun {
@@ -159,7 +158,7 @@ impl MessageRun {
             executor: if in_parts { executor.for_parts() } else { executor },
             patients: assessor_of_patients(medveil_hl7::spec(), request),
             tally: Tally::default(),
-            content: request.rules().checks_release.then(ContentTally::default),
+            content: ContentTally::default(),
         })
     }
 }
@@ -227,9 +226,7 @@ impl RecordFormat for MessageRun {
             })
         })?;
         self.tally.add(&done.tally);
-        if let Some(content) = &mut self.content {
-            content.add(&executor.take_content());
-        }
+        self.content.add(&executor.take_content());
         Ok(SourceChanges {
             format: FORMAT,
             rules: done.rule_counts(),
@@ -246,7 +243,7 @@ impl RecordFormat for MessageRun {
     }
 
     fn warnings(&self) -> Vec<Warning> {
-        self.content.iter().filter_map(|tally| content_report::losses("HL7 v2", tally)).collect()
+        Vec::from_iter(content_report::losses("HL7 v2", &self.content))
     }
 
     fn finish(self: Box<Self>) -> FormatPatients {

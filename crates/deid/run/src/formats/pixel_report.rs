@@ -18,7 +18,7 @@ pub(super) fn check_decisions(counts: &PixelCounts) -> Result<(), DatasetError> 
         "关于 `{first}` 的决定未匹配任何图像（共 {count} 条）；\
          请使用生成审核页时的密钥、研究标识和文件"
     );
-    Err(DatasetError::Undelivered { reason: reason.into() })
+    Err(DatasetError::Undelivered { reason })
 }
 
 pub(super) fn warnings(withheld: &[(String, Reason)], counts: &PixelCounts) -> Vec<Warning> {

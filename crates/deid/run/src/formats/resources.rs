@@ -239,7 +239,8 @@ impl RecordIndex for WholeFile {
     }
 
     fn patients(&self, _: &str) -> Result<Vec<Option<String>>, String> {
-        self.read()?.iter().map(|record| owner::patient(record)).collect()
+        let found = self.read()?.map(|record| owner::patient(&record));
+        found.into_iter().map(|patient| patient.map_err(|fault| fault.to_string())).collect()
     }
 }
 
@@ -330,9 +331,7 @@ impl RecordFormat for ResourceRun {
         // An auditor can repeat single records only with the targets of a journal.
         let extract = request.study.extract();
         let journaled = extract.filter(|extract| extract.index().identifiers().journal().is_some());
-        if request.is_partial() && journaled.is_none()
-            || !request.rules().records.resolves_conditional_references
-        {
+        if request.is_partial() && journaled.is_none() {
             return Ok(());
         }
         let mut references = ConditionalReferences::journaled(journaled.cloned());
@@ -385,8 +384,7 @@ impl RecordFormat for ResourceRun {
     }
 
     fn warnings(&self) -> Vec<Warning> {
-        let warn = |counts| content_report::fhir_warnings(&counts, self.tally.unknown_types);
-        self.executor.content().map(warn).unwrap_or_default()
+        content_report::fhir_warnings(&self.executor.content(), self.tally.unknown_types)
     }
 
     fn finish(self: Box<Self>) -> FormatPatients {

@@ -144,5 +144,5 @@ pub(crate) fn pseudonym(
 
 fn fault(source: &Source, reason: impl Coded) -> DatasetError {
     let file = source.path.display().to_string();
-    DatasetError::NotePatient { file, reason: reason.to_message().into() }
+    DatasetError::NotePatient { file, reason: reason.to_message() }
 }

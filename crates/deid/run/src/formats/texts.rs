@@ -23,8 +23,8 @@ use medveil_deid_core::plan::{Invalid, Match, Unmatched};
 use medveil_deid_core::relabel::{Labeller, is_waiting};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, merkle};
-use medveil_documents::{Container, MAX_SIZE, Reading};
-use medveil_notes::Cleaner;
+use medveil_documents::{Container, MAX_SIZE};
+use medveil_notes::{Cleaner, Scope};
 use medveil_report::Warning;
 use medveil_scratch::Content;
 use medveil_table::Written;
@@ -82,7 +82,7 @@ impl FileFormat for TextFiles {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
-        let OpenDocument { bytes, text, .. } = open(source, Reading::Current, job)?;
+        let OpenDocument { bytes, text, .. } = open(source, job)?;
         let findings =
             if cda::is_cda(source) { cda::scan(&text, options)? } else { scan(&text, options) };
         (job.progress)(bytes.len() as u64);
@@ -119,8 +119,6 @@ struct TextRun {
     shifting: Option<Box<dyn Transform>>,
     cda: Option<CdaDocuments>,
     labeller: Option<Labeller>,
-    /// Whether losses of content are reported. Earlier rules must give the same report.
-    reports_losses: bool,
     /// Whether each rule decided about something.
     met: Vec<bool>,
 }
@@ -183,13 +181,11 @@ impl BoundRule {
 impl TextRun {
     fn new(request: &Request<'_>) -> Result<TextRun, DatasetError> {
         let rule = BoundRule::new(request, Kind::FreeText, COLUMN)?;
-        let reports_losses = request.rules().checks_release;
         Ok(TextRun {
             rule,
             shifting: None,
             cda: None,
             labeller: None,
-            reports_losses,
             met: vec![false; request.plan.rules.len()],
         })
     }
@@ -200,9 +196,8 @@ impl TextRun {
         job: &Job<'_>,
     ) -> Result<SourceChanges, DatasetError> {
         let (source, plan) = (task.source, task.request.plan);
-        let reading = documents::reading(task.request);
-        let OpenDocument { bytes, text, omitted } = open(source, reading, job)
-            .map_err(|error| error.in_file(source.path.display().to_string()))?;
+        let OpenDocument { bytes, text, omitted } =
+            open(source, job).map_err(|error| error.in_file(source.path.display().to_string()))?;
         if bytes.is_empty() {
             return Err(fault(source, Trouble::Empty));
         }
@@ -250,7 +245,7 @@ impl TextRun {
         Ok(SourceChanges {
             rules: vec![(self.rule.as_ref().map(|rule| rule.index), counts)],
             loss: self.rule.as_ref().and_then(|rule| rule.loss),
-            warnings: documents::omission(omitted, reading).into_iter().collect(),
+            warnings: documents::omission(omitted).into_iter().collect(),
             ..write(task, description(source), &bytes, released, job)?
         })
     }
@@ -305,7 +300,7 @@ impl RecordFormat for TextRun {
     }
 
     fn warnings(&self) -> Vec<Warning> {
-        let documents = self.cda.iter().filter(|_| self.reports_losses);
+        let documents = self.cda.iter();
         documents
             .filter_map(|documents| content_report::losses("CDA", &documents.content))
             .collect()
@@ -376,12 +371,12 @@ fn description(source: &Source) -> &'static str {
 
 /// The text of a note; `None` if it cannot be read, which its release reports.
 pub(crate) fn text(source: &Source, job: &Job<'_>) -> Option<String> {
-    open(source, Reading::Current, job).ok().map(|opened| opened.text)
+    open(source, job).ok().map(|opened| opened.text)
 }
 
-fn open(source: &Source, reading: Reading, job: &Job<'_>) -> Result<OpenDocument, FormatError> {
+fn open(source: &Source, job: &Job<'_>) -> Result<OpenDocument, FormatError> {
     if let Some(container) = source.container {
-        return Ok(documents::open(source, container, reading, job)?);
+        return Ok(documents::open(source, container, job)?);
     }
     let bytes = read(source.content()?, job.max_record).map_err(TableError::new)?;
     Ok(OpenDocument { text: note_text(&bytes, job.hints.encoding)?, bytes, omitted: 0 })
@@ -415,7 +410,7 @@ fn scan(text: &str, options: detect::Options) -> Vec<ColumnFinding> {
     let mut findings = scanner.finish();
     let mut lines: BTreeMap<Kind, BTreeSet<usize>> = BTreeMap::new();
     let ends: Vec<usize> = seen.match_indices('\n').map(|(end, _)| end).collect();
-    for found in Cleaner::default().find(seen, &[]) {
+    for found in Cleaner::of(Scope::Value).find(seen, &[]) {
         let line = ends.partition_point(|end| *end < found.start);
         lines.entry(found.kind).or_default().insert(line);
     }

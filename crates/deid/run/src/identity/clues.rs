@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use medveil_deid_core::action::ShiftedDates;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
-use medveil_documents::Reading;
 use medveil_documents::cda::{ATTRIBUTES, number_rank};
-use medveil_notes::Cleaner;
+use medveil_notes::{Cleaner, Scope};
 
 use super::documents::{DocumentNumber, is_link};
 use super::registry::{PatientRegistry, key};
@@ -45,7 +44,7 @@ impl PatientClues {
         let (header, rest) = text.split_at(text.floor_char_boundary(HEADER));
         let footer = &rest[rest.floor_char_boundary(rest.len().saturating_sub(HEADER / 4))..];
         for (part, is_header) in [(header, true), (footer, false)] {
-            for found in Cleaner::default().with_corrections(true).find(part, &[]) {
+            for found in Cleaner::of(Scope::Passage).find(part, &[]) {
                 let piece = &part[found.start..found.end];
                 if found.kind == Kind::EventDate {
                     clues.days.insert(ShiftedDates::day(piece));
@@ -58,7 +57,7 @@ impl PatientClues {
     }
 
     fn read_document(source: &Source, job: &Job<'_>) -> PatientClues {
-        let people = cda::people(source, Reading::First, job).unwrap_or_default();
+        let people = cda::people(source, job).unwrap_or_default();
         let stated = people.numbers.iter().filter(|number| is_link(number));
         let stated = stated.map(|(kind, number)| (*kind, key(number))).collect();
         let attributes = ATTRIBUTES.iter().zip(&people.attributes);

@@ -14,7 +14,7 @@ use medveil_deid_core::identity::{Findings, Linker};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::study::Study;
-use medveil_errors::{Message, io_error, message, phrase};
+use medveil_errors::{Message, message, phrase};
 use medveil_hl7::RecentSegments;
 use medveil_report::Warning;
 use medveil_schema::Schema;
@@ -83,24 +83,24 @@ pub(super) fn check_plan(request: &Request<'_>) -> Result<(), DatasetError> {
             "--patients has subject numbers, but no rule has the action `lookup`",
             "--patients 含受试者编号，但没有规则使用 `lookup` 方法"
         )
-    } else if has_tables && !request.rules().resolves_identity {
+    } else if has_tables && !study.links_numbers(plan) {
         message!(
             "patients.plan",
-            "--patients and --crosswalk work neither with consortium pseudonyms nor with earlier \
-             versions of built-in plans",
-            "--patients 和 --crosswalk 不能用于联盟假名或旧版内置方案"
+            "--patients and --crosswalk work neither with consortium pseudonyms nor in a study \
+             whose earlier releases did not link a patient's numbers",
+            "--patients 和 --crosswalk 不能用于联盟假名，也不能用于此前发布时未归并患者编号的研究"
         )
     } else {
         return Ok(());
     };
-    Err(DatasetError::File { file: phrase!("plan", "方案").into(), error: io_error(reason) })
+    Err(DatasetError::PatientList(reason))
 }
 
 fn is_resolved(request: &Request<'_>) -> bool {
     // An auditor repeats single records of registered files, so they must not depend on others.
     let is_registered =
         request.settled.values().any(|file| file.format.is_some() || !file.positions.is_empty());
-    !is_registered && request.rules().resolves_identity
+    !is_registered && request.study.links_numbers(request.plan)
 }
 
 /// The patients of the roster, and of all formats other than tables.

@@ -35,11 +35,11 @@ pub(crate) fn link(
         source.name.drain(..if cda::is_cda(source) { 0 } else { length });
     }
     let is_text = |source: &Source| source.format == Format::Text;
-    let (rules, files) = (request.rules(), &sources.files);
+    let files = &sources.files;
     let has_records = files.iter().any(|source| !is_text(source));
     let has_documents = files.iter().any(cda::is_cda);
     let has_notes = files.iter().any(|source| is_text(source) && !cda::is_cda(source));
-    if !(rules.records.judges_content && rules.resolves_identity)
+    if !request.study.links_numbers(request.plan)
         || request.plan.notes.is_some()
         || request.is_partial()
         || [has_records, has_documents, has_notes].into_iter().filter(|has| *has).count() < 2
@@ -48,7 +48,7 @@ pub(crate) fn link(
     }
     let job = &Job { progress: &|_| (), ..*job };
     let releases_text = rule_for(request, Kind::FreeText)
-        .is_some_and(|rule| rule.action.text_model().is_some() || change(rule) == Change::Kept);
+        .is_some_and(|rule| rule.action.is_heuristic() || change(rule) == Change::Kept);
     let notes = sources.files.iter().enumerate().take_while(|_| job.check().is_ok());
     let clues: Vec<(usize, PatientClues)> = notes
         .filter(|(_, source)| is_text(source) && (releases_text || cda::is_cda(source)))
@@ -68,7 +68,7 @@ pub(crate) fn link(
         .collect();
     let dates = shifted_dates(request, clues.iter().map(|(_, clues)| clues).zip(&found));
     let (mut patients, mut naming) = (BTreeMap::new(), BTreeMap::new());
-    let (mut linked, mut unlinked) = (0, 0);
+    let mut unlinked = 0;
     for ((at, _), number) in clues.iter().zip(found) {
         let source = &mut sources.files[*at];
         let is_note = !cda::is_cda(source);
@@ -81,7 +81,6 @@ pub(crate) fn link(
             Arc::new(NotePatient::new(request, (number, entry), dates.as_ref(), &mut naming))
         });
         if is_note {
-            linked += 1;
             source.rename(format!("{}{}", patient.folder, source.name));
         }
         source.patient = Some(Arc::clone(patient));
@@ -92,8 +91,7 @@ pub(crate) fn link(
          or those of several patients",
         "{unlinked} 份文书未能关联到患者：文件名和文首没有已知的病案号，或涉及多名患者"
     );
-    Ok(((linked > 0 || rules.follows_dictionary) && unlinked > 0)
-        .then(|| Warning { code: "patient-identity", words: text.into() }))
+    Ok((unlinked > 0).then(|| Warning { code: "patient-identity", words: text.into() }))
 }
 
 /// Lets notes find the patients of CDA documents too. Returns for each source the patient whom the

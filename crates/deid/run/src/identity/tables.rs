@@ -26,7 +26,7 @@ pub(super) fn released_number(request: &Request<'_>, table: &Table) -> Option<us
     };
     let key = table.position(&table.link()?.name)?;
     let is_removed = matches!(change(key), None | Some(Change::Removed | Change::Masked));
-    if !is_removed || !request.rules().follows_dictionary || plan.looks_up() {
+    if !is_removed || plan.looks_up() {
         return None;
     }
     let relatives: Vec<usize> = table.relatives().collect();

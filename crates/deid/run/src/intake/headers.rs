@@ -1,6 +1,5 @@
 //! Finds the header below comment lines or a dictionary's title, and the encoding of a statistical
-//! file with a cut character. Earlier rules misread these files, and must still do so to repeat
-//! their releases.
+//! file with a cut character.
 
 use std::io::Read;
 

@@ -62,11 +62,10 @@ pub(super) enum Scope {
     Registered,
     /// Also workbooks and compressed files. No record is rewritten and no such file is skipped.
     Exact,
-    /// Files with a data extension, except side files.
+    /// Files with a data extension, except side files. Commands that release nothing read these.
     ByName,
-    /// Also images without a preamble, but not the viewer on a CD.
-    Media,
-    /// Also files whose content shows data, and archives in folders.
+    /// Also files whose content shows data, and archives in folders, but not the viewer on a CD.
+    /// A run releases these.
     ByContent,
 }
 
@@ -239,7 +238,7 @@ impl Intake<'_> {
             }
             let discs = discs::DicomDiscs::find(&entries);
             let is_accessory = |entry: &InputFile| {
-                self.scope >= Scope::Media
+                self.scope == Scope::ByContent
                     && !matches!(
                         declared::find(self.rules, &entry.name),
                         Some(FormatDeclaration::Format(_))
@@ -308,7 +307,6 @@ impl Intake<'_> {
                 false
             }
             _ if by_content => true,
-            _ if self.scope == Scope::Media && medveil_dicom::is_image(&head) => true,
             _ => {
                 let en = "not released, although it looks like data; `--format auto` reads it";
                 let zh = "疑似数据文件，但未发布；可用 `--format auto` 读取";

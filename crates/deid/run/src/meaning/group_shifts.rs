@@ -23,7 +23,7 @@ use crate::request::Request;
 pub(crate) fn share(request: &Request<'_>, extract: &Extract) -> Vec<Warning> {
     let Request { plan, study, .. } = *request;
     let shifts = plan.rules.iter().any(|rule| rule.action.method().change == Change::Shifted);
-    if !shifts || !request.rules().describes_variables {
+    if !shifts {
         return Vec::new();
     }
 
@@ -44,7 +44,7 @@ pub(crate) fn share(request: &Request<'_>, extract: &Extract) -> Vec<Warning> {
     unshared.retain(|(_, column)| !links.repeats_patient(column));
     for group in links.groups() {
         let members: Vec<String> = group.members.iter().map(canonical).collect();
-        let cause = if request.rules().shares_shifts {
+        let cause = if plan.links() {
             UnsharedShift::Consortium
         } else if members.len() > LARGEST_GROUP {
             UnsharedShift::TooLarge

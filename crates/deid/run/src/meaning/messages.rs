@@ -3,7 +3,6 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::needs::Selection;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
 use medveil_report::Warning;
 use medveil_schema::meaning::{LARGEST_GROUP, SurveyConflict};
 use medveil_schema::{Column, Schema, table_name};
@@ -136,7 +135,7 @@ impl TellingColumns<'_> {
 
     /// The same among all that the rules release. The test is told whether recoding has emptied it.
     fn select(&self, test: &dyn Fn(&Column, Change, bool) -> bool) -> Option<Words> {
-        let plan = Some(self.plan).filter(|plan| Rules::of_plan(plan).describes_variables)?;
+        let plan = self.plan;
         let listed = Selection::new(plan, self.schema);
         let mut names = Vec::new();
         for table in self.schema.tables() {

@@ -46,7 +46,7 @@ pub(crate) fn survey(
     items: DerivedItems,
     job: &Job<'_>,
 ) -> Result<(), DatasetError> {
-    if request.rules().describes_variables && crate::cluster::of(sources).is_none() {
+    if crate::cluster::of(sources).is_none() {
         let mut index = InputTables::of_run(request, sources, job).index(model, None)?.finish();
         complete(model, &mut index, items);
     }

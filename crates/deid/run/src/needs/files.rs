@@ -4,7 +4,6 @@
 
 use medveil_deid_core::needs::{Needs, RECORD_FORMATS, Selection};
 use medveil_deid_core::plan::Plan;
-use medveil_errors::{io_error, message, phrase};
 use medveil_words::Text;
 
 use crate::error::DatasetError;
@@ -42,12 +41,7 @@ pub(crate) fn keep_unlisted(
     let staying = sources.files.extract_if(.., |source| !leaves(&needs, selection, source));
     sources.unlisted.extend(staying);
     if sources.files.is_empty() && !sources.unlisted.is_empty() {
-        let error = io_error(message!(
-            "needs.unmet",
-            "it has none of the variables that the study lists",
-            "其中没有研究清单中的任何变量"
-        ));
-        return Err(DatasetError::File { file: phrase!("input", "输入").into(), error });
+        return Err(DatasetError::NoListedVariable);
     }
     Ok(())
 }

@@ -7,7 +7,6 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::needs::{Calendar, Needs, Precision, Selection};
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
 use medveil_report::{FileReport, Warning};
 use medveil_words::{Words, words};
 
@@ -21,9 +20,6 @@ pub(crate) fn warnings(
     sources: &Sources,
     files: &[FileReport],
 ) -> Vec<Warning> {
-    if !Rules::of_plan(plan).keeps_values_true {
-        return Vec::new();
-    }
     let needs = plan.needs();
     let all = [
         (Warning::NEEDS_FOLLOWED, needs.is_list().then(|| unlisted(extract, sources))),

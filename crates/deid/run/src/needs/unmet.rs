@@ -3,7 +3,6 @@
 use medveil_deid_core::cell;
 use medveil_deid_core::needs::{Fit, NamedItem, Needs, Obstacle, Precision, did_you_mean};
 use medveil_errors::{Message, message, phrase};
-use medveil_report::Report;
 use medveil_schema::{Column, Schema, Table};
 
 use super::files::format_name;
@@ -27,14 +26,12 @@ impl Offer<'_> {
     /// Refuses the run unless every need can be met.
     pub(crate) fn require(&self) -> Result<(), DatasetError> {
         let request = self.request;
-        let reasons = self.unmet().into_iter().map(|it| it.into_string(request.language));
-        let reasons: Vec<String> = reasons.collect();
+        let reasons = self.unmet();
         // A custodian has checked the whole dataset, of which an auditor repeats single files.
         if reasons.is_empty() || request.is_partial() {
             return Ok(());
         }
-        let report = Box::new(Report::new(request.plan, request.study.id(), Vec::new()));
-        Err(DatasetError::Refused { reasons, report })
+        Err(DatasetError::refused_early(request, reasons))
     }
 
     pub(crate) fn unmet(&self) -> Vec<Message> {

@@ -64,7 +64,7 @@ impl BoundTables {
         let threads = if cluster::of(sources).is_some() { NonZeroUsize::MIN } else { job.threads };
         let mut looks: Vec<TableSummary> =
             parallel::map(threads, sources, |source| look(source).unwrap_or_default());
-        if request.is_partial() && request.rules().describes_variables {
+        if request.is_partial() {
             let grains = crate::meaning::grains(request, schema.extract.schema(), sources, job)?;
             looks.iter_mut().zip(grains).for_each(|(look, grain)| look.grain = grain);
         }
@@ -132,7 +132,6 @@ impl BoundTables {
 /// Tables of persons come first, then those of visits. So the rest knows which persons and visits
 /// they leave out. The measure of risk samples by the first table, so that has the demographics.
 fn order(schema: &Schema<'_>, grains: &[Grain]) -> Vec<usize> {
-    let is_measured = schema.request().rules().limits_measured_risk;
     let has_demographics = |at: usize| {
         let table = schema.extract.schema().table(&schema.sources.files[at].name);
         let mut kinds =
@@ -140,7 +139,7 @@ fn order(schema: &Schema<'_>, grains: &[Grain]) -> Vec<usize> {
         kinds.any(|kind| matches!(kind, Some(Kind::Sex | Kind::BirthDate)))
     };
     let mut order: Vec<usize> = (0..grains.len()).collect();
-    order.sort_by_key(|at| (grains[*at], is_measured && !has_demographics(*at)));
+    order.sort_by_key(|at| (grains[*at], !has_demographics(*at)));
     order
 }
 
@@ -153,7 +152,7 @@ fn refuse_repeated(shared: &SharedFacts) -> Result<(), DatasetError> {
         file: repeated.file.clone(),
         column: repeated.column.clone(),
         of: others
-            .map(|(file, column)| phrase!("`{column}` of {file}", "{file} 的 `{column}`").into())
+            .map(|(file, column)| phrase!("`{column}` of {file}", "{file} 的 `{column}`"))
             .collect(),
     })
 }
@@ -181,6 +180,5 @@ pub(super) fn fault_of_all(sources: &[Source], error: TableError) -> DatasetErro
 fn has_several_ages(request: &Request<'_>, source: &Source) -> bool {
     let table = request.study.extract().and_then(|extract| extract.schema().table(&source.name));
     let columns = table.iter().flat_map(|table| &table.columns);
-    request.rules().hides_implied_values
-        && columns.filter(|column| column.kind == Some(Kind::Age)).count() > 1
+    columns.filter(|column| column.kind == Some(Kind::Age)).count() > 1
 }

@@ -63,10 +63,8 @@ impl<'a> Check<'a> {
             Some(loss) => report.of_persons(loss),
             None => report,
         };
-        let mut report = report.joined(linked.clone(), earlier.clone(), request.plan);
-        if request.rules().follows_dictionary {
-            report = test_dictionary(schema, &details, report)?;
-        }
+        let report = report.joined(linked.clone(), earlier.clone(), request.plan);
+        let mut report = test_dictionary(schema, &details, report)?;
         if let Some(recoding) = recoding {
             judge_patients_files(schema, recoding, &mut report);
             add_recoding_refusals(request, recoding, &mut report);
@@ -84,11 +82,8 @@ impl<'a> Check<'a> {
             false => medveil_report::excess_risk_of_deliveries(&measurement),
         };
         let is_proven = holds_at_upper_end(&measurement, request.plan);
-        request.study.set_measurement(Some(measurement.clone()));
-        // A released plan keeps its releases, so under earlier rules the excess is only stated.
-        // So is that of records that the plan cannot recode.
-        let refuses =
-            exceeds_alone && request.rules().limits_measured_risk && !release.formats_exceed_limit;
+        // The excess of records that the plan cannot recode is only stated.
+        let refuses = exceeds_alone && !release.formats_exceed_limit;
         let (refused, stated) = match refuses {
             true => (excess.filter(|_| report.reasons.is_empty()), None),
             false => (None, excess),
@@ -97,7 +92,7 @@ impl<'a> Check<'a> {
             add_breach(&mut report, refused);
             add_ways_out(schema, &telling, &mut report);
         }
-        let mut report = refuse_if_breached(request, report)?;
+        let mut report = refuse_if_breached(report, &measurement)?;
         add_breach(&mut report, stated);
         if report.verdict == Verdict::NotMeasured && schema.extract.open_questions().is_some() {
             withdraw_unmeasured(&mut report, &mut assessments);
@@ -202,9 +197,8 @@ fn test_dictionary(
         return Ok(report);
     }
     report.verdict = Verdict::Breached;
-    let worded = |reason: Words| Message::from(reason).into_string(schema.request().language);
-    let reasons = reasons.into_iter().map(worded).collect();
-    Err(DatasetError::Refused { reasons, report: Box::new(report) })
+    let reasons = reasons.into_iter().map(Message::from).collect();
+    Err(DatasetError::Refused { reasons, report: Box::new(report), measurement: None })
 }
 
 /// With a file for each patient, no table has classes of its own. Those of all files then decide.
@@ -275,16 +269,15 @@ fn withdraw_acceptance(report: &mut Report) {
     }
 }
 
-fn refuse_if_breached(request: &Request<'_>, report: Report) -> Result<Report, DatasetError> {
+fn refuse_if_breached(report: Report, measurement: &Measurement) -> Result<Report, DatasetError> {
     let of_files = report.files.iter().flat_map(|file| {
         file.reasons.iter().map(|reason| Message::from(reason.clone()).located(&file.path))
     });
     let of_run = report.reasons.iter().cloned().map(Message::from);
-    let reasons: Vec<String> =
-        of_files.chain(of_run).map(|reason| reason.into_string(request.language)).collect();
+    let reasons: Vec<Message> = of_files.chain(of_run).collect();
     if reasons.is_empty() {
         Ok(report)
     } else {
-        Err(DatasetError::Refused { reasons, report: Box::new(report) })
+        Err(DatasetError::refused(reasons, report, measurement))
     }
 }

@@ -31,9 +31,7 @@ impl<'a> Inputs<'a> {
         job: &'a Job<'a>,
     ) -> Result<Self, DatasetError> {
         cluster::check(&sources.files)?;
-        if request.rules().tables.limits_size {
-            limits::check_tables(&sources.files)?;
-        }
+        limits::check_tables(&sources.files)?;
         cache_heads(&mut sources.files, job);
         Ok(Inputs { request, sources, record, job })
     }

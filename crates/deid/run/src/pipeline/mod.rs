@@ -50,7 +50,6 @@ pub(crate) fn run(
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<RunOutcome, DatasetError> {
-    request.study.set_measurement(None);
     let outcome = release(Inputs::new(request, sources, record, job)?, folder);
     match outcome {
         Ok(_) => crate::needs::files::explain(sources),

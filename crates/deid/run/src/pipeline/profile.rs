@@ -6,7 +6,6 @@ use medveil_schema::locator::Purpose;
 use super::inputs::Inputs;
 use crate::check::TableSamples;
 use crate::error::DatasetError;
-use crate::kinds;
 use crate::schema::InputTables;
 use crate::source::Source;
 use crate::source_dictionary::variables::VariableSearch;
@@ -15,7 +14,7 @@ use crate::terms::FileTerms;
 /// The inputs with the evidence about their columns.
 pub(super) struct Profile<'a> {
     pub(super) inputs: Inputs<'a>,
-    /// `None` if the run uses no schema, or is given a complete one.
+    /// `None` if the run is given a complete schema, or reads selected records.
     pub(super) inference: Option<Inference>,
     /// The values with which the release is compared.
     pub(super) samples: TableSamples,
@@ -29,15 +28,11 @@ impl<'a> Profile<'a> {
             source.located = None;
             source.shape = None;
         }
-        kinds::settle(request, &mut inputs.sources.files, job)?;
         let is_given = request.study.extract().is_some_and(|given| given.is_final());
         let mut samples = TableSamples::default();
-        let inference = if request.plan.infers_schema() && !is_given && !request.is_partial() {
+        let inference = if !is_given && !request.is_partial() {
             let tables = InputTables::of_run(request, &inputs.sources.files, job);
-            let mut inference = tables
-                .profile(request.rules().classifier, &mut |file, profile| {
-                    samples.add(file, profile)
-                })?;
+            let mut inference = tables.profile(&mut |file, profile| samples.add(file, profile))?;
             let search = VariableSearch {
                 purpose,
                 plan: Some(request.plan),

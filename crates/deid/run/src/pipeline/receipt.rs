@@ -45,10 +45,10 @@ pub(super) fn seal(
     .seal();
     let report = report.bound_to(receipt.input_root, receipt.output_root);
     let sources = &schema.sources.files;
-    let (job, documents) = (schema.job, (&receipt, &report));
+    let (job, documents) = (schema.job, (&receipt, &report, &check.measurement));
     // A recorded delivery must reach the disk, which can work meanwhile.
     let (synced, searched) = stage::sync_during(record.map(|_| folder), job.threads, || {
-        residual::check(&schema.extract, sources, folder, documents, request.language, job)
+        residual::check(request.plan, &schema.extract, sources, folder, documents, job)
     });
     searched?;
     synced.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;

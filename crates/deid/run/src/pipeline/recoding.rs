@@ -26,8 +26,9 @@ use crate::request::Request;
 use crate::succession::Succession;
 use crate::visits::{Labels, Visits, journal};
 
-/// After so many rehearsals the run gives up, and is refused.
-const MOST_REHEARSALS: usize = 24;
+/// After so many rehearsals the run gives up, and is refused. Classes may have to grow again after
+/// each restart.
+const MOST_REHEARSALS: usize = 48;
 
 /// The bound plan with the labels that replace quasi-identifiers.
 pub(super) struct Recoding<'a> {
@@ -132,7 +133,7 @@ impl<'a> Recoding<'a> {
     ) -> Result<LocalRecoding, DatasetError> {
         let schema = self.bound.schema;
         let request = &schema.request();
-        let limit = Linker::limit(request.plan).filter(|_| request.rules().limits_measured_risk);
+        let limit = Linker::limit(request.plan);
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;
         let first = self.first_try_in_study(&mut recoder)?;
         let mut tightening = self
@@ -142,34 +143,24 @@ impl<'a> Recoding<'a> {
         let must_rehearse = rehearse == RehearsalPolicy::Always
             || cluster::of(&schema.sources.files).is_some()
             || tightening.emptied().is_empty() && self.expects_tightening(recoder.tables());
-        let mut rehearsals = MOST_REHEARSALS;
-        if request.rules().describes_variables {
-            let mut columns =
-                schema.extract.schema().tables().iter().flat_map(|table| &table.columns);
-            let has_states = columns.any(|column| column.is_changing_state() && !column.remove);
-            tightening =
-                tightening.for_variables(has_states && LocalRecoding::passes_states(request.plan));
-            // Classes may have to grow again after each restart.
-            rehearsals *= 2;
-        }
-        let target = |tightening: &Tightening, local: &LocalRecoding, limit: f64| {
-            if request.rules().freezes_labels { tightening.target(local, limit) } else { limit }
-        };
+        let mut columns = schema.extract.schema().tables().iter().flat_map(|table| &table.columns);
+        let has_states = columns.any(|column| column.is_changing_state() && !column.remove);
+        tightening =
+            tightening.for_variables(has_states && LocalRecoding::passes_states(request.plan));
         let Some(most) = limit.filter(|_| must_rehearse || knows_visit) else {
             let local = self.recode(&mut recoder.for_last_try(), &tightening)?;
-            self.unrehearsed_target = limit.map(|limit| target(&tightening, &local, limit));
+            self.unrehearsed_target = limit.map(|limit| tightening.target(&local, limit));
             return Ok(local);
         };
         let mut local = self.recode(&mut recoder, &tightening)?;
         self.unrehearsed_target = (!must_rehearse && !local.has_dates()).then_some(most);
-        for _ in 0..rehearsals {
+        for _ in 0..MOST_REHEARSALS {
             if self.unrehearsed_target.is_some() || !local.refusals().is_empty() {
                 break;
             }
             let needs_echo = |found: &Breakdown| tightening.needs_echo(&local, found, most);
-            let limit = target(&tightening, &local, most);
-            let found =
-                self.rehearse(&local, Linker::for_breakdown)?.breakdown_while(limit, &needs_echo);
+            let limit = tightening.target(&local, most);
+            let found = self.rehearse(&local, Linker::for_breakdown)?.breakdown(limit, &needs_echo);
             let is_within_limit = found.as_ref().is_some_and(|found| !found.grade.exceeds(most));
             let Some(next) = found.and_then(|found| tightening.next(&local, &found, most)) else {
                 break;
@@ -203,8 +194,7 @@ impl<'a> Recoding<'a> {
         let mut columns =
             places.filter_map(|(file, at)| schema.extract.schema().table(file)?.columns.get(at));
         // The rows of other formats are kept only for a rehearsal that is certain.
-        schema.request().rules().describes_variables
-            && self.others.is_empty()
+        self.others.is_empty()
             && columns.any(|column| {
                 column.is_derived() && !column.is_overruled()
                     || column.groups_patients()
@@ -233,11 +223,10 @@ impl<'a> Recoding<'a> {
     fn first_try(&self, observed: &[Observations]) -> Tightening {
         let schema = self.bound.schema;
         let request = &schema.request();
-        let privacy = request.plan.privacy.as_ref().filter(|_| {
-            request.rules().limits_measured_risk
-                && Knowledge::assumed_by(request.plan) == Knowledge::Demographics
-        });
-        let Some(privacy) = privacy else { return Tightening::default() };
+        let knows_demographics = Knowledge::assumed_by(request.plan) == Knowledge::Demographics;
+        let Some(privacy) = request.plan.privacy.as_ref().filter(|_| knows_demographics) else {
+            return Tightening::default();
+        };
         let tables = schema.extract.schema().tables();
         let has_demographics =
             |table: &&Table| !table.reference && table.columns.iter().any(Column::is_demographic);
@@ -246,12 +235,8 @@ impl<'a> Recoding<'a> {
             let own = || observed.iter().find_map(|all| all.records(&table.file));
             source.spread().map(|spread| spread.0.records()).or_else(own)
         };
-        let linked = match request.rules().describes_variables {
-            true => sorts_of_records(tables),
-            false => tables.iter().filter(|table| table.link().is_some()).count(),
-        };
-        let others = self.others.iter().filter(|_| request.rules().follows_dictionary);
-        let linked = others.fold(linked, |sum, (_, own)| sum + 1 + usize::from(own.has_events));
+        let of_formats = self.others.iter().map(|(_, own)| 1 + usize::from(own.has_events));
+        let linked = sorts_of_records(tables) + of_formats.sum::<usize>();
         let records = tables.iter().filter(has_demographics).filter_map(records).sum();
         Tightening::for_demographics(privacy, linked, records)
     }
@@ -343,15 +328,15 @@ impl<'a> Recoding<'a> {
         let is_rehearsed =
             recodes_formats(request) && (knows_visit || rehearse == RehearsalPolicy::Always);
         let keeps_rows = is_rehearsed || self.succession.needs_pseudonyms();
-        let spans = request.rules().keeps_values_true.then(Spans::default);
+        let spans = Spans::default();
         let sees_all_dates = sources.iter().all(|source| {
             source.format.table().is_none()
                 && (source.format != Format::Text || cda::is_cda(source))
         });
         for (name, format) in self.bound.formats.recodable() {
             let rows = keeps_rows.then(|| self.rows.add_format(name, format.measured_attributes()));
-            format.set_sink(spans.as_ref().map(|all| all.sink(rows.clone())).or(rows.clone()));
-            format.want_only_extremes(spans.is_some() && !keeps_rows);
+            format.set_sink(Some(spans.sink(rows.clone())));
+            format.want_only_extremes(!keeps_rows);
             let own = sources.iter().filter(|source| source.format.facts().name == name);
             let patients = PatientTable::collect(
                 format,
@@ -406,8 +391,7 @@ fn sorts_of_records(tables: &[Table]) -> usize {
 
 /// Whether the recoding covers all that a recipient knows of the formats other than tables.
 pub(super) fn recodes_formats(request: &Request<'_>) -> bool {
-    request.rules().follows_dictionary
-        && request.plan.recodes_locally()
+    request.plan.recodes_locally()
         && matches!(
             Knowledge::assumed_by(request.plan),
             Knowledge::Demographics | Knowledge::OneVisit

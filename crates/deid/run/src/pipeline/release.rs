@@ -99,10 +99,8 @@ impl<'a> Release<'a> {
             if let Some(table) = model.table(&receipt.path) {
                 let linker = writer.recoding.bound.tables.shared.linker();
                 let entries = linker.map_or(&[][..], |linker| linker.account(&receipt.path));
-                let account = writer.account.as_mut();
-                let variables =
-                    account.map(|all| all.add_table(table, entries, &mut report, &mut receipt));
-                dictionary.add(table, &receipt, &report, &variables.unwrap_or_default(), linker);
+                let variables = writer.account.add_table(table, entries, &mut report, &mut receipt);
+                dictionary.add(table, &receipt, &report, &variables);
             }
             listing.push(at, report, receipt);
         }
@@ -170,9 +168,8 @@ struct ReleaseWriter<'a> {
     folder: &'a Path,
     tracking: PatientTracking,
     flattened: FlatRecords,
-    /// `None` before rules 6.
-    account: Option<Account<'a>>,
-    amendments: Option<Arc<Amendments>>,
+    account: Account<'a>,
+    amendments: Arc<Amendments>,
     revealing_notes: Option<RevealingNotes>,
     /// The columns of all tables, and the rules that matched them.
     columns: BTreeSet<(String, Option<Kind>)>,
@@ -192,17 +189,15 @@ impl<'a> ReleaseWriter<'a> {
             Linker::new(plan, study).with_account(plan, newcomers.unwrap_or_default(), waiting);
         recoding.bound.tables.shared.replace_linker(Some(linker.on_threads(schema.job.threads)));
         recoding.succession.begin_writing(&schema.request(), &mut recoding.bound.tables.shared);
-        let has_account = schema.request().rules().keeps_values_true;
-        let flattens = schema.request().rules().follows_dictionary;
         let revealing_notes = recoding.local.as_ref().and_then(|local| {
             let (tables, labels) = (schema.extract.schema().tables(), recoding.labels.as_deref());
             RevealingNotes::find(&schema.request(), &schema.sources.files, tables, local, labels)
         });
         ReleaseWriter {
             revealing_notes,
-            flattened: if flattens { recoding.bound.formats.flatten() } else { Default::default() },
-            amendments: flattens.then(|| recoding.bound.formats.count_amendments(plan)),
-            account: has_account.then(|| Account::new(plan, schema.sources.files.len())),
+            flattened: recoding.bound.formats.flatten(),
+            amendments: recoding.bound.formats.count_amendments(plan),
+            account: Account::new(plan, schema.sources.files.len()),
             recoding,
             folder,
             tracking: PatientTracking::new(&schema.request(), schema.sources.files.len()),
@@ -271,14 +266,12 @@ impl<'a> ReleaseWriter<'a> {
         let mut report = FileReport::of_table(&source.name, request.plan, &outcome);
         notices::excuse_unlisted(listed, &mut report);
         let withheld = request.study.extract().and_then(|it| it.withheld().get(&source.name));
-        if let Some(columns) = withheld.filter(|_| request.rules().follows_dictionary) {
+        if let Some(columns) = withheld {
             report.mark_not_granted(columns);
         }
         report.warnings.extend(intake::parts::warnings(source));
         report.warnings.extend(hidden.into_iter().map(|words| Warning { code: "hidden", words }));
-        if request.rules().tables.reports_table_notes {
-            report.warnings.extend(notes.into_iter().map(|words| Warning { code: "note", words }));
-        }
+        report.warnings.extend(notes.into_iter().map(|words| Warning { code: "note", words }));
         (report, tables::receipt(request.plan, source, &outcome))
     }
 
@@ -296,10 +289,7 @@ impl<'a> ReleaseWriter<'a> {
         self.details.dropped.insert(source.name.clone(), take(&mut changes.dropped_records));
         self.details.notes.insert(at, (source.name.clone(), take(&mut changes.notes)));
         self.details.image_origins.extend(changes.origins.take().unwrap_or_default());
-        if let Some(amendments) = &self.amendments {
-            let removes_dates = self.recoding.labels.as_ref().is_some_and(|it| it.removes_dates());
-            amendments.settle(request.plan, removes_dates, &mut changes.rules);
-        }
+        self.amendments.settle(&mut changes.rules);
         (changes.report(request.plan, source), changes.receipt(request.plan, source))
     }
 
@@ -319,7 +309,7 @@ impl<'a> ReleaseWriter<'a> {
         let limit = Linker::limit(request.plan)
             .filter(|_| flattened.has_formats() && !recodes_formats(request));
         let tables_meet_limit =
-            limit.is_some_and(|limit| linker.breakdown_while(limit, &|_| false).is_none());
+            limit.is_some_and(|limit| linker.breakdown(limit, &|_| false).is_none());
         let counted =
             flattened.measure(request.plan, labels.as_deref(), &mut linker, schema.job.threads)?;
         cleaned_texts::measure(&mut linker, request, &schema.sources.files, folder)?;
@@ -328,10 +318,10 @@ impl<'a> ReleaseWriter<'a> {
         // A consortium's limit is not the steward's to overrule.
         let is_overruled = !request.is_partial() && linker.meets_limit_as_overruled();
         let mut measurement = measurement::of_tables(&linker, request, &mut reports);
-        measurement.variables = self.account.map(|all| all.finish(&counted)).unwrap_or_default();
+        measurement.variables = self.account.finish(&counted);
         if flattened.has_formats() {
             measurement::add_flattened(&mut measurement, &schema.sources.files, &mut reports);
-        } else if request.rules().keeps_values_true {
+        } else {
             measurement::omit_survival_without_outcome(&mut measurement, schema.extract.schema());
         }
         add_run_warnings(schema, labels.as_deref(), self.revealing_notes, &mut reports);

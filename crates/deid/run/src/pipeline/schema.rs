@@ -5,7 +5,6 @@ use std::sync::Arc;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 use medveil_report::Warning;
 use medveil_schema::{Index, Inference, Schema as Model};
@@ -32,7 +31,6 @@ pub(super) struct Schema<'a> {
     study: Study,
     pub(super) sources: &'a Sources,
     pub(super) job: &'a Job<'a>,
-    /// For a plan without `infer`, its schema is empty.
     pub(super) extract: Arc<Extract>,
     pub(super) identity_warnings: Vec<Warning>,
     pub(super) findings: CheckFindings,
@@ -68,7 +66,7 @@ impl<'a> Schema<'a> {
             identity::resolve(request, &sources.files, extract.schema(), patients, job)?;
         let study = study
             .for_receipt()
-            .sharing_shifts(Rules::of_plan(request.plan).shares_shifts)
+            .sharing_shifts(request.plan.links())
             .reading_tables_as_stored(sources.files.iter().any(|source| source.as_stored))
             .with_extract(Arc::clone(&extract));
         if study.patients().is_some() {
@@ -123,7 +121,7 @@ pub(super) fn decide(
     let (request, withholds) = (inputs.request, unseen == UnseenPolicy::Withhold);
     let given = request.study.extract();
     let Some(mut inference) = inference else {
-        let complete = given.filter(|given| request.plan.infers_schema() && given.is_final());
+        let complete = given.filter(|given| given.is_final());
         let model = complete.map(|given| given.schema().clone()).unwrap_or_default();
         source_dictionary::withhold_as_recorded(request, &model, inputs.sources);
         variables::follow_places(&model, &mut inputs.sources.files);
@@ -153,13 +151,8 @@ pub(super) fn decide(
         check::inspect(request, sources, (declared, &inferred), samples, &recalled)
     };
     model = variables::with_places(&model, sources);
-    if request.rules().follows_dictionary {
-        model =
-            source_dictionary::confirm_standards(&model.with_proposed_roles(), samples, &findings);
-    }
-    if request.rules().describes_variables {
-        model = model.with_proposed_meanings();
-    }
+    model = source_dictionary::confirm_standards(&model.with_proposed_roles(), samples, &findings);
+    model = model.with_proposed_meanings();
     if withholds {
         fitted.withhold_columns(request, sources, (&mut model, &mut findings), withheld)?;
     }
@@ -177,9 +170,9 @@ fn extract(
     let tables = InputTables::of_run(request, sources, inputs.job).spilling_identifiers(is_local);
     let nothing = Extract::default();
     let given = request.study.extract().map_or(&nothing, |given| &**given);
-    let questions = findings.open_questions().filter(|_| request.rules().checks_release);
+    let questions = findings.open_questions();
     let is_whole = !request.is_partial() && !sources.iter().any(|source| source.in_parts);
-    let mut index = if request.plan.infers_schema() && is_whole {
+    let mut index = if is_whole {
         index(inputs, &tables, &model)?
     } else {
         let index = request.study.extract().map(|given| given.index().record_local());
@@ -194,7 +187,7 @@ fn extract(
         .filter_map(|source| Some((source.name.clone(), source.origin.clone()?)));
     // No table has to have a column of this name.
     let mut waived = given.waived().clone();
-    waived.extend(request.rules().follows_dictionary.then(|| note_files::NOTE_FILES.to_owned()));
+    waived.insert(note_files::NOTE_FILES.to_owned());
     let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
         .limited_by(request.plan)

@@ -39,7 +39,6 @@ impl Preparation {
         let (plan, needs) = (request.plan, request.plan.needs());
         let precision = needs.precision("", name, Some(kind));
         let found = match kind {
-            _ if !request.rules().keeps_values_true => None,
             Kind::BirthDate => {
                 let by_last_date = sees_all_dates && plan.top_age_at_last_date().is_some();
                 let step = by_last_date.then(|| plan.step_of_last_years().into());

@@ -3,7 +3,7 @@
 //!
 //! Table cells and cleaned texts were checked as they were written, and hits there were removed.
 //! This step covers the rest: other formats, the names of files and columns, the receipt and the
-//! report. A hit here refuses the release.
+//! report. A hit here refuses the release, unless it is in a record and the plan keeps its kind.
 
 mod chunks;
 mod openings;
@@ -15,11 +15,13 @@ use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
 use foldhash::fast::FixedState;
-use medveil_deid_core::detect::Language;
+use medveil_deid_core::action::Change;
+use medveil_deid_core::assess::Measurement;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::pipeline;
+use medveil_deid_core::plan::{Match, Plan};
 use medveil_deid_core::receipt::Receipt;
 use medveil_errors::Message;
 use medveil_report::Report;
@@ -35,11 +37,11 @@ use crate::source::Source;
 
 /// Refuses a release in `folder` that still has an identifier.
 pub(super) fn check(
+    plan: &Plan,
     extract: &Extract,
     sources: &[Source],
     folder: &Path,
-    (receipt, report): (&Receipt, &Report),
-    language: Language,
+    (receipt, report, measurement): (&Receipt, &Report, &Measurement),
     job: &Job<'_>,
 ) -> Result<(), DatasetError> {
     let remote = cluster::of(sources).map(|cluster| {
@@ -54,9 +56,9 @@ pub(super) fn check(
     if identifiers.is_empty() {
         return Ok(());
     }
-    let mut sweep = ResidualSearch::new(identifiers);
+    let mut sweep = ResidualSearch::new(identifiers, &[]);
     let mut reasons = Vec::new();
-    let in_files = search_files(identifiers, sources, folder, job)?;
+    let in_files = search_files(identifiers, &kept_kinds(plan), sources, folder, job)?;
     for ((number, source), in_file) in (1..).zip(sources).zip(in_files) {
         reasons.extend(sweep.names(number, source, extract).or(in_file));
     }
@@ -69,14 +71,29 @@ pub(super) fn check(
     if reasons.is_empty() {
         return Ok(());
     }
-    let reasons =
-        reasons.iter().take(10).map(|words| Message::from(words.clone()).into_string(language));
-    Err(DatasetError::Refused { reasons: reasons.collect(), report: Box::new(report.clone()) })
+    let reasons = reasons.into_iter().take(10).map(Message::from).collect();
+    Err(DatasetError::refused(reasons, report.clone(), measurement))
+}
+
+/// The kinds that the plan's author releases on purpose: the first rule that names one keeps it.
+/// A rule for a place does not count, since its author may not know what that place holds.
+fn kept_kinds(plan: &Plan) -> Vec<Kind> {
+    let mut named = Vec::new();
+    let mut kept = Vec::new();
+    for rule in &plan.rules {
+        let Match::Kind(kind) = rule.matcher else { continue };
+        if !named.contains(&kind) && rule.action.method().change == Change::Kept {
+            kept.push(kind);
+        }
+        named.push(kind);
+    }
+    kept
 }
 
 /// The first hit in the release of each source that is no table.
 fn search_files(
     identifiers: &Identifiers,
+    kept: &[Kind],
     sources: &[Source],
     folder: &Path,
     job: &Job<'_>,
@@ -100,7 +117,7 @@ fn search_files(
         },
         |batch: Vec<(usize, Chunk)>| {
             let search = idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
-            let mut search = search.unwrap_or_else(|| ResidualSearch::new(identifiers));
+            let mut search = search.unwrap_or_else(|| ResidualSearch::new(identifiers, kept));
             let hits = batch.iter().filter_map(|(at, chunk)| Some((*at, search.chunk(chunk)?)));
             let hits: Vec<(usize, Words)> = hits.collect();
             idle.lock().unwrap_or_else(PoisonError::into_inner).push(search);
@@ -118,13 +135,15 @@ fn search_files(
 
 struct ResidualSearch<'a> {
     identifiers: &'a Identifiers,
+    /// The kinds whose hits do not count.
+    kept: &'a [Kind],
     /// The hashes of recent pieces without a hit.
     harmless: Vec<u64>,
 }
 
 impl<'a> ResidualSearch<'a> {
-    fn new(identifiers: &'a Identifiers) -> Self {
-        ResidualSearch { identifiers, harmless: vec![0; HARMLESS] }
+    fn new(identifiers: &'a Identifiers, kept: &'a [Kind]) -> Self {
+        ResidualSearch { identifiers, kept, harmless: vec![0; HARMLESS] }
     }
 
     /// Searches the names of a file and of its columns.
@@ -187,7 +206,9 @@ impl<'a> ResidualSearch<'a> {
             let is_glued = text[..start].ends_with(is_glue) || text[end..].starts_with(is_glue);
             let is_time = text[start..end].get(..8).and_then(medveil_schema::dates::day);
             let is_time = is_time.is_some_and(|day| (1900..2100).contains(&day.year()));
-            if matches!(hit.kind, Kind::PersonName | Kind::Address) || !is_glued && !is_time {
+            let is_real =
+                matches!(hit.kind, Kind::PersonName | Kind::Address) || !is_glued && !is_time;
+            if is_real && !self.kept.contains(&hit.kind) {
                 return Some(hit.kind);
             }
             from = end;
@@ -210,11 +231,12 @@ fn in_record(name: &str, (kind, field): (Kind, String)) -> Words {
     Words {
         en: format!(
             "{name}{field}: an identifier of the input ({kind}) would be released; give the field \
-             a `redact` or `clean-text` rule, or remove the `infer` rule if this is intended"
+             a `redact` or `clean-text` rule. If this is intended, add a `keep` rule for the kind \
+             `{kind}`"
         ),
         zh: format!(
             "{name}{field}：输入中的标识符（{}）将被发布；请为该字段添加 `redact` 或 \
-             `clean-text` 规则；若确需保留，请删除 `infer` 规则",
+             `clean-text` 规则；若确需保留，请为种类 `{kind}` 添加 `keep` 规则",
             kind.title().zh
         ),
     }

@@ -5,7 +5,6 @@ use std::io::{self, BufRead, BufReader, Read};
 
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_documents::Reading;
 use medveil_fhir::named::{patients, relative};
 use medveil_schema::{Identifiers, PatientRecords};
 use medveil_scratch::Content;
@@ -72,7 +71,7 @@ pub(crate) fn visit<'a>(
             }
             Format::Dicom => images(source, job, add),
             Format::Text => {
-                if let Some(people) = cda::people(source, Reading::First, job) {
+                if let Some(people) = cda::people(source, job) {
                     add(people.numbers.first().map_or("", |(_, number)| number), &people.patient);
                 }
                 Ok(())

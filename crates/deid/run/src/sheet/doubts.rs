@@ -19,8 +19,8 @@ pub(super) struct ExposedColumn<'a> {
 }
 
 impl ExposedColumn<'_> {
-    /// Why it may identify, however sure the classifier is. Rules 5 ask about all of these.
-    pub(super) fn suspicion(&self) -> Option<Text> {
+    /// Why it may identify, however sure the classifier is.
+    fn suspicion(&self) -> Option<Text> {
         let Self { model, forms, is_rare, .. } = *self;
         let is_unknown = matches!(model.kind, None | Some(Kind::Measure));
         let has = |form| forms.contains(&form);
@@ -35,7 +35,7 @@ impl ExposedColumn<'_> {
         })
     }
 
-    /// What shows that it may identify. From rules 6 on, only this demands an answer.
+    /// What shows that it may identify. Only this demands an answer.
     pub(super) fn evidence(&self) -> Option<Words> {
         let is_founded = |suspicion: &Text| match *suspicion {
             TYPED => self.assessment.is_none(),

@@ -67,9 +67,6 @@ pub struct Sheet {
     pub lines: Vec<Line>,
     pub notes: Vec<Words>,
     pub traits: Vec<TraitLine>,
-    /// Whether the plan's rules know the settings of dictionary 3.
-    #[serde(skip)]
-    describes_variables: bool,
     /// The check's doubts, in the form that `--answer` settles.
     #[serde(skip)]
     pub questions: Vec<Question>,

@@ -12,7 +12,7 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, RecordOrder};
 use medveil_deid_core::study::Study;
-use medveil_errors::io_error;
+use medveil_errors::Coded;
 use medveil_schema::meaning::DerivedItems;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Cells, Schema, Table};
@@ -51,14 +51,12 @@ impl ExamplePreview {
         let mut indexer = tables.index(model, Some(request.plan))?;
         indexer.identifiers().pack();
         let mut index = indexer.finish();
-        if request.rules().describes_variables {
-            crate::meaning::complete(model, &mut index, DerivedItems::Deferred);
-        }
+        crate::meaning::complete(model, &mut index, DerivedItems::Deferred);
 
-        let study = request.study.clone().sharing_shifts(request.rules().shares_shifts);
+        let study = request.study.clone().sharing_shifts(request.plan.links());
         let file = request.plan.head.name.clone();
         let mut plan = Plan::from_json(&request.plan.to_json().to_string())
-            .map_err(|error| DatasetError::File { file, error: io_error(error) })?;
+            .map_err(|error| DatasetError::Unusable { file, reason: error.to_message() })?;
         plan.head.order = Some(RecordOrder::Source);
 
         let renamed = sources.iter().filter_map(|it| Some((it.name.clone(), it.origin.clone()?)));

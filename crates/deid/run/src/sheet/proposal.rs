@@ -47,10 +47,7 @@ impl Sheet {
             pipeline::propose(request, &mut sources, record.as_ref(), cache, job)?;
         let (sources, preview) =
             (&sources.files, ExamplePreview::new(request, &sources.files, &mut model, job)?);
-        let mut model = model.with_proposed_roles();
-        if request.rules().describes_variables {
-            model = medveil_schema::drafting::propose_clinical(model);
-        }
+        let model = medveil_schema::drafting::propose_clinical(model.with_proposed_roles());
         let assessments = model.assessments().iter();
         let proposer = SheetProposer {
             request,
@@ -95,7 +92,6 @@ impl Sheet {
             by_id,
             unlisted,
             traits: Vec::new(),
-            describes_variables: request.rules().describes_variables,
         };
         Ok(sheet.with_traits())
     }
@@ -293,10 +289,7 @@ impl<'a> SheetProposer<'a> {
             is_rare: !table.reference && self.samples.is_rare(&table.file, at),
             is_numeric: self.samples.median(&table.file, at).is_some(),
         };
-        match self.request.rules().describes_variables {
-            true => column.evidence().or_else(|| self.samples.stray_identifier(table, at)),
-            false => column.suspicion().map(Words::from),
-        }
+        column.evidence().or_else(|| self.samples.stray_identifier(table, at))
     }
 
     fn is_listed(&self, place: EntryId) -> bool {

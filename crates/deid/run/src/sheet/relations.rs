@@ -100,7 +100,7 @@ impl Edit<'_> {
             self.column_mut(child).key = None;
             self.ensure_key(child);
         }
-        if self.sheet.describes_variables && self.partners(child).len() == 1 {
+        if self.partners(child).len() == 1 {
             self.column_mut(child).joins_nothing = true;
             self.related.insert(child);
         }

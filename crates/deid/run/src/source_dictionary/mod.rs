@@ -18,7 +18,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
 use medveil_schema::locator::Located;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Form, Schema, SchemaError, Table};
@@ -64,13 +63,6 @@ impl FittedDictionary {
     ) -> FittedDictionary {
         let remembered = &delivered_items::strip(remembered)[..];
         let is_confirmed = given.iter().any(has_confirmations);
-        if !is_confirmed
-            && remembered.is_empty()
-            && plan.is_some_and(|plan| !Rules::of_plan(plan).follows_dictionary)
-        {
-            let tables = given.iter().map(|table| (table.file.clone(), table.clone())).collect();
-            return FittedDictionary { tables, ..FittedDictionary::default() };
-        }
         let export = sources.iter().map(|source| ExportedTable {
             files: [source.input_name(), &source.name],
             headers: match &source.located {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
-use medveil_errors::{Message, io_error, message};
+use medveil_errors::{Message, message};
 use medveil_schema::locator::{Clues, Located, Locator, Purpose};
 use medveil_schema::variables::{AgeReading, Place, Shape};
 use medveil_schema::{Column, Inference, Schema, Table, table_name};
@@ -206,8 +206,8 @@ fn parents_of_file_names(
 }
 
 fn in_file(file: &str, fault: Message) -> DatasetError {
-    DatasetError::File {
+    DatasetError::Unusable {
         file: if file.is_empty() { "." } else { file }.to_owned(),
-        error: io_error(fault),
+        reason: fault,
     }
 }

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use medveil_deid_core::needs::Selection;
-use medveil_errors::{Message, io_error, message, phrase};
-use medveil_report::{Report, Warning};
+use medveil_errors::{Message, message};
+use medveil_report::Warning;
 use medveil_schema::{Inference, Schema};
 use medveil_words::{Text, Words, words};
 
@@ -28,7 +28,7 @@ impl FittedDictionary {
         self.refuse_misread(&sources.files)?;
         let Some(first) = self.unseen_tables.keys().next() else { return Ok(Vec::new()) };
         if self.describes_nothing() {
-            return Err(invalid(message!(
+            return Err(DatasetError::SourceDictionary(message!(
                 "schema.no_table",
                 "it describes no table of the input, such as {first}: either it is that of another \
                  source, or the patient's column is gone; confirm this input with `medveil review`",
@@ -67,7 +67,7 @@ impl FittedDictionary {
         let mut notes =
             sources.iter().filter(|it| it.format == Format::Text).map(Source::input_name);
         notes.find(|file| missing.contains(&name(file))).map_or(Ok(()), |file| {
-            Err(invalid(message!(
+            Err(DatasetError::SourceDictionary(message!(
                 "schema.no_table",
                 "{file} is confirmed as a table, but is read as a note; give its --delimiter",
                 "{file} 已确认为表，却被当作病历文本读取；请用 --delimiter 指定分隔符"
@@ -157,27 +157,17 @@ pub(crate) fn require_confirmation(
         "{zh} 尚未确认，本次发布只能是草稿；请用 `medveil review` 确认源数据字典，再通过 --schema \
          指定"
     );
-    Err(DatasetError::Refused {
-        reasons: vec![Message::from(reason).into_string(request.language)],
-        report: Box::new(Report::new(request.plan, request.study.id(), Vec::new())),
-    })
+    Err(DatasetError::refused_early(request, vec![Message::from(reason)]))
 }
 
 /// Without the column that marks them, the records of patients who objected would be released.
 fn may_drop_records(name: &str) -> DatasetError {
-    invalid(message!(
+    DatasetError::SourceDictionary(message!(
         "schema.unconfirmed",
         "`{name}` is new or changed, and cannot be withheld because the plan may drop records by \
          it; confirm it with `medveil review`",
         "`{name}` 为新增或已变化，而方案可能据此剔除记录，因此不能略过；请用 `medveil review` 确认"
     ))
-}
-
-fn invalid(message: Message) -> DatasetError {
-    DatasetError::File {
-        file: phrase!("source dictionary", "源数据字典").into(),
-        error: io_error(message),
-    }
 }
 
 /// The first `shown` names, safe for a terminal, and the number of the others.

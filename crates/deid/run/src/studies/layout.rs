@@ -13,7 +13,7 @@ use crate::formats::folder_format;
 use crate::source::{Source, names};
 
 /// Moves the images of a release into folders named after their released Patient ID. Call it from
-/// the `deliver` step of [`deidentify_and_deliver`](crate::deidentify_and_deliver), so that a
+/// the `approve` step of [`deidentify_and_approve`](crate::deidentify_and_approve), so that a
 /// failure leaves nothing behind.
 ///
 /// # Errors

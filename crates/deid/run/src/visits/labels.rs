@@ -81,11 +81,6 @@ impl Labels {
         }
     }
 
-    /// Whether all dates of events go.
-    pub(crate) fn removes_dates(&self) -> bool {
-        self.left_out.contains(&Fact::Date)
-    }
-
     /// Whether any value is generalised, suppressed or omitted.
     pub(crate) fn hides_facts(&self) -> bool {
         !self.left_out.is_empty() || self.counts.iter().any(|(_, counts)| counts[1..] != [0; 3])

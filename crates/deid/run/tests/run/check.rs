@@ -22,6 +22,8 @@ const LIMITED: &str = "hipaa-limited-data-set";
 const SAFE_HARBOR: &str = "hipaa-safe-harbor";
 const CONTROLLED: &str = "gbt-37964-controlled";
 const COHORT: &str = "research-cohort";
+/// A plan whose stated risk relies on secret shifts.
+const ENCLAVE: &str = "gbt-37964-enclave";
 const KEY: [u8; 32] = [9; 32];
 
 struct Random(u64);
@@ -240,14 +242,6 @@ fn copy_in_a_joined_table_is_found() {
 }
 
 #[test]
-fn earlier_plans_only_report_a_copy() {
-    let extract = Extract::with_column(DERIVED[0]);
-    let released = extract.run("hipaa-safe-harbor@3").unwrap();
-    assert!(extract.is_kept("t.zq") && released.receipt.open_questions().is_none());
-    assert!(warnings(&released, Warning::QUESTION).contains("t.zq: repeats"));
-}
-
-#[test]
 fn answer_closes_its_question_also_for_the_next_extract() {
     let mut extract = Extract::with_column(DERIVED[3]);
     extract.require_reviewed = true;
@@ -303,15 +297,12 @@ fn other_codings_of_quasi_identifiers_do_not_undo_k() {
 #[test]
 fn unmeasured_requirement_is_not_met_and_raises_questions() {
     let rows = (0..60).map(|row| format!("{},{},{}.5", 500 + row, row * 7 % 5, row));
-    let extract = Extract::new().table("t", "patient_id,zq,ldl", rows.clone());
+    let extract = Extract::new().table("t", "patient_id,zq,ldl", rows);
     let released = extract.run(CONTROLLED).unwrap();
     assert_eq!(released.report.verdict, Verdict::NotMeasured);
     assert!(!released.report.to_json_text().contains("\"acceptable\": true"));
     assert_eq!(released.receipt.risk["t.csv"]["found"]["guess"], 1.0, "a draft's upper end");
     assert!(warnings(&released, Warning::QUESTION).contains("t.zq"));
-    let extract = Extract::new().table("t", "patient_id,zq,ldl", rows);
-    let earlier = extract.run("gbt-37964-controlled@4").unwrap();
-    assert!(earlier.receipt.risk["t.csv"]["found"].is_null());
 }
 
 #[test]
@@ -319,9 +310,6 @@ fn patients_numbers_join_under_any_header() {
     let people = patients(&mut Random(4), 60);
     let rows = (0..20).map(|row| format!("{},{}", people[row].id, people[59 - 2 * row].id));
     let extract = Extract::of_patients(&people, &[]).table("grafts", "patient_id,zq", rows);
-    assert!(
-        warnings(&extract.run("hipaa-limited-data-set@3").unwrap(), "join-lost").contains("zq")
-    );
     let released = extract.run(LIMITED).unwrap();
     assert!(extract.joins("grafts.zq", "t.patient_id") && !extract.is_kept("grafts.zq"));
     assert_eq!(released.report.warnings(Warning::JOIN_CHECKED).count(), 2);
@@ -470,9 +458,7 @@ fn trial(is_split: bool) -> Extract {
 
 #[test]
 fn durations_that_end_on_one_day_are_emptied_and_questioned() {
-    for (plan, is_split) in
-        [(SAFE_HARBOR, false), ("research-cohort@4", false), ("research-cohort@4", true)]
-    {
+    for (plan, is_split) in [(SAFE_HARBOR, false), (ENCLAVE, false), (ENCLAVE, true)] {
         let extract = trial(is_split);
         let asked = warnings(&extract.run(plan).unwrap(), Warning::QUESTION);
         for place in ["t.zq", "t.zr"] {
@@ -484,14 +470,16 @@ fn durations_that_end_on_one_day_are_emptied_and_questioned() {
 }
 
 #[test]
-fn durations_stay_if_the_dates_stay_or_nobody_can_know_the_day() {
+fn durations_stay_if_the_shift_is_no_secret_or_nobody_can_know_the_day() {
+    let extract = trial(false);
+    extract.run(LIMITED).unwrap();
+    assert!(extract.is_kept("t.zq"));
+
     let mut extract = trial(false);
-    extract.run("hipaa-limited-data-set@4").unwrap();
-    assert_eq!(extract.is_kept("t.zq"), extract.is_kept("t.last_date"));
     let declared = "version = 1\n[[table]]\nfile = 't.csv'\n\
                     columns = [{ name = 'last_date', shift-all = true }]";
     extract.schema = Schema::from_toml(declared).unwrap();
-    extract.run("research-cohort@4").unwrap();
+    extract.run(ENCLAVE).unwrap();
     assert!(extract.is_kept("t.zq"));
 }
 
@@ -499,8 +487,7 @@ fn durations_stay_if_the_dates_stay_or_nobody_can_know_the_day() {
 fn a_duration_from_or_to_a_day_of_ten_patients_is_emptied() {
     let people = patients(&mut Random(5), 40);
     let closing = Date::from_day_number(CLOSING_DAY).unwrap();
-    for (plan, direction) in [("research-cohort@4", 1), ("research-cohort@4", -1), (SAFE_HARBOR, 1)]
-    {
+    for (plan, direction) in [(ENCLAVE, 1), (ENCLAVE, -1), (SAFE_HARBOR, 1)] {
         let row = |(n, p): (usize, &Patient)| {
             let common = closing.shifted((direction - 1) * 600).unwrap();
             let last =
@@ -526,7 +513,7 @@ fn a_height_is_not_the_hours_of_a_fixed_interval() {
     };
     let header = "patient_id,visit_date,event_date,height";
     let extract = Extract::new().table("t", header, (0..60).map(row));
-    extract.run("hipaa-limited-data-set@4").unwrap();
+    extract.run(ENCLAVE).unwrap();
     assert!(extract.is_kept("t.height"));
 }
 
@@ -541,14 +528,10 @@ fn the_rounds_of_a_survey_are_removed_unless_nobody_can_know_them() {
         let cells = extract.cells("out", "t.exam_date");
         (cells.iter().filter(|cell| cell.is_empty()).count(), is_told)
     };
-    assert_eq!(removed("hipaa-limited-data-set@4", Schema::default()), (40, true));
-    assert_eq!(removed("hipaa-limited-data-set@3", Schema::default()), (0, false));
+    assert_eq!(removed(ENCLAVE, Schema::default()), (40, true));
     let declared = "version = 1\n[[table]]\nfile = 't.csv'\n\
                     columns = [{ name = 'exam_date', shift-all = true }]";
-    assert_eq!(
-        removed("hipaa-limited-data-set@4", Schema::from_toml(declared).unwrap()),
-        (0, false)
-    );
+    assert_eq!(removed(ENCLAVE, Schema::from_toml(declared).unwrap()), (0, false));
 }
 
 #[test]

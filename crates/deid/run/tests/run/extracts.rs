@@ -17,6 +17,8 @@ use medveil_table::{Hints, Job};
 
 const LIMITED: &str = "hipaa-limited-data-set";
 const SAFE_HARBOR: &str = "hipaa-safe-harbor";
+/// A plan whose stated risk relies on secret shifts.
+const ENCLAVE: &str = "gbt-37964-enclave";
 const ROWS: usize = 24;
 
 struct Folder(tempfile::TempDir);
@@ -274,7 +276,7 @@ fn ends_of_months_and_six_digit_dates_reveal_no_shift() {
     let folder = Folder::new().table("t", "patient_id,seen,order_date,covered_to", |n| {
         format!("{n},{},{},2021-0{}-31", date(n), short(&date(n)), [1, 3, 5, 7][n % 4])
     });
-    folder.release("hipaa-limited-data-set@4");
+    folder.release(ENCLAVE);
     assert_eq!(
         folder.out("t.order_date"),
         folder.out("t.seen").iter().map(|day| short(day)).collect::<Vec<_>>()
@@ -313,7 +315,7 @@ fn dates_that_a_recipient_knows_reveal_no_shift() {
     let folder = Folder::new().table("t", "patient_id,seen,until,extracted,billed", |n| {
         format!("{n},{},9999-12-31,2022-06-30,2021-{:02}-01", date(n), n % 12 + 1)
     });
-    assert!(folder.release("hipaa-limited-data-set@4").contains("common-dates"));
+    assert!(folder.release(ENCLAVE).contains("common-dates"));
     assert!(folder.is_kept("t.until") && folder.out("t.extracted").concat().is_empty());
     assert!(folder.out("t.billed").iter().all(|month| month.ends_with("-01")));
 }
@@ -413,14 +415,11 @@ fn residual_check_refuses_what_it_cannot_remove_without_quoting_it() {
 }
 
 #[test]
-fn formulas_are_neutralised_by_current_plans_and_reported_by_others() {
+fn formulas_are_neutralised_and_reported() {
     let results = ["=SUM(A1)", "-2.5", "++"];
     let folder =
         Folder::new().table("t", "patient_id,status", |n| format!("{n},{}", results[n % 3]));
-    let keep = "[[rule]]\nmatch = { column = 'status' }\naction = 'keep'";
-    let earlier = folder.run("hipaa-safe-harbor@2", keep, Schema::default()).unwrap();
-    assert!(codes(&earlier).contains("formulas") && folder.is_kept("t.status"));
-    folder.release(SAFE_HARBOR);
+    assert!(folder.release(SAFE_HARBOR).contains("formulas"));
     assert_eq!(folder.out("t.status")[..3], ["'=SUM(A1)", "-2.5", "++"]);
 }
 

@@ -213,8 +213,6 @@ fn emptied_required_elements_say_that_they_are_masked() {
     assert!(is_masked(&released[0]["note"][0]["_text"]));
     assert!(is_masked(&released[1]["target"][0]) && is_masked(&released[1]["_recorded"]));
     assert_eq!(released[1].get("recorded"), None);
-    let earlier = release("hipaa-safe-harbor@3", &inputs, &[]).resources;
-    assert_eq!(earlier[0].get("description"), None);
 }
 
 #[test]
@@ -300,7 +298,6 @@ fn messages_report_their_losses_as_resources_do() {
         attachments";
     let warnings = |plan| release(plan, &[], &[("lab.hl7", message)]).warnings;
     assert!(warnings(SAFE_HARBOR).contains(lost), "{}", warnings(SAFE_HARBOR));
-    assert!(!warnings("hipaa-safe-harbor@3").contains("content removed"));
 }
 
 #[test]

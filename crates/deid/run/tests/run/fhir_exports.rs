@@ -55,11 +55,9 @@ fn a_search_for_a_removed_identifier_becomes_a_literal_reference() {
 }
 
 #[test]
-fn a_search_stays_if_it_still_resolves_or_the_plan_is_an_earlier_one() {
-    for plan in ["tele-consultation", "hipaa-limited-data-set@2"] {
-        let (out, _) = release(builtin::text(plan).unwrap(), &export());
-        assert!(provider(&out).starts_with("Organization?identifier="), "{plan}");
-    }
+fn a_search_stays_if_it_still_resolves() {
+    let (out, _) = release(builtin::text("tele-consultation").unwrap(), &export());
+    assert!(provider(&out).starts_with("Organization?identifier="));
 }
 
 #[test]

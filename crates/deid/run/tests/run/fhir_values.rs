@@ -215,15 +215,16 @@ fn a_patient_whose_reference_is_removed_still_moves_the_dates() {
 }
 
 #[test]
-fn dates_without_a_day_cannot_move_and_go() {
+fn dates_without_a_day_move_and_keep_their_precision() {
     let rules = [("nodesByType('date') | nodesByType('dateTime')", SHIFT)];
-    for partial in ["2020", "2020-05"] {
+    for (partial, middle) in [("2020", "2020-07-01"), ("2020-05", "2020-05-15")] {
         let record = format!(
-            r#"{{"resourceType":"Patient","id":"p","birthDate":"{partial}","deceasedDateTime":"2021-01-01"}}"#
+            r#"{{"resourceType":"Patient","id":"p","birthDate":"{partial}","deceasedDateTime":"{middle}"}}"#
         );
         let patient = output(&rules, &record);
-        assert!(patient.get("birthDate").is_none(), "{patient}");
-        assert!(patient.get("deceasedDateTime").is_some(), "{patient}");
+        let moved = patient["deceasedDateTime"].as_str().unwrap();
+        assert_ne!(moved, middle);
+        assert_eq!(patient["birthDate"], moved[..partial.len()]);
     }
 }
 

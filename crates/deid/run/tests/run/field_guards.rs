@@ -45,5 +45,5 @@ fn a_removed_name_leaves_a_null_in_its_required_field() {
         let released = release(plan, "a.hl7", MESSAGE);
         released.split_once("PID").unwrap().1.split('|').nth(5).unwrap().to_owned()
     };
-    assert_eq!(["hipaa-safe-harbor", "hipaa-safe-harbor@5"].map(name), ["\"\"", ""]);
+    assert_eq!(name("hipaa-safe-harbor"), "\"\"");
 }

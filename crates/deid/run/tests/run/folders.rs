@@ -11,7 +11,7 @@ use arrow_array::{ArrayRef, Float64Array, RecordBatch};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::{Invalid, Plan, builtin};
 use medveil_deid_core::study::MasterKey;
-use medveil_run::{Released, Request, declare_formats, deidentify, discover, open_text};
+use medveil_run::{Discovery, Released, Request, declare_formats, deidentify, open_content};
 use parquet::arrow::ArrowWriter;
 use rust_xlsxwriter::{ExcelDateTime, Format, Workbook};
 use tempfile::TempDir;
@@ -71,7 +71,7 @@ impl Extract {
     }
 
     fn text(&self, name: &str) -> String {
-        std::io::read_to_string(open_text(&self.path(name)).unwrap()).unwrap()
+        std::io::read_to_string(open_content(&self.path(name)).unwrap()).unwrap()
     }
 }
 
@@ -130,14 +130,8 @@ fn side_files_are_skipped_even_by_a_strict_plan() {
 #[test]
 fn a_release_has_only_names_that_windows_can_store() {
     let archive = zip(&[("aux.csv", VISITS), ("prn/labs?.csv", VISITS)]);
-    for (plan, expected) in [
-        ("hipaa-limited-data-set", ["aux_.csv", "prn_/labs_.csv"]),
-        ("hipaa-limited-data-set@4", ["aux.csv", "prn/labs?.csv"]),
-    ] {
-        let plan = Plan::from_toml(builtin::text(plan).unwrap()).unwrap();
-        let released = Extract::new(&[("export.zip", &archive)]).release("in/export.zip", &plan);
-        assert_eq!(names(&released), expected);
-    }
+    let released = Extract::new(&[("export.zip", &archive)]).release("in/export.zip", &built_in());
+    assert_eq!(names(&released), ["aux_.csv", "prn_/labs_.csv"]);
 }
 
 #[test]
@@ -214,12 +208,11 @@ fn quotation_marks_in_an_unquoted_export_never_join_rows() {
 }
 
 #[test]
-fn only_plans_that_infer_read_other_extensions_unasked() {
+fn data_with_another_extension_is_read_unasked() {
     let files = [("a.csv", VISITS), ("b.dat", VISITS), ("c.msg", MESSAGE), ("d.bak", VISITS)];
     assert_eq!(Extract::new(&files).release("in", &built_in()).skipped, ["d.bak"]);
     let released = Extract::new(&files).release("in", &own_plan(""));
-    assert_eq!(names(&released), ["a.csv"]);
-    assert!(note(&released, "b.dat").contains("--format auto"));
+    assert_eq!(names(&released), ["a.csv", "b.dat", "c.msg"]);
 }
 
 #[test]
@@ -272,7 +265,7 @@ fn no_file_of_a_table_with_a_log_is_released() {
         for input in ["in/labs", "in/labs/data", "in/labs/data/a.parquet"] {
             assert!(extract.error(input, &own_plan("")).contains("deleted rows"));
         }
-        assert!(discover(&[extract.path("in")]).is_err());
+        assert!(Discovery::new(&[extract.path("in")]).is_err());
         let released = extract.release("in", &own_plan(""));
         assert_eq!(names(&released), ["a.csv"]);
         assert!(note(&released, "labs").contains("deleted rows"));
@@ -292,7 +285,7 @@ fn partition_folders_become_a_column_that_the_plan_treats() {
 }
 
 #[test]
-fn identifying_names_are_replaced_by_plans_that_infer() {
+fn identifying_names_are_replaced() {
     let files = [("PERSON.csv", VISITS), ("okonkwo/adt_7730215.hl7", MESSAGE)];
     let released = Extract::new(&files).release("in", &built_in());
     let [table, message] = names(&released)[..] else { panic!("two files are released") };
@@ -301,7 +294,7 @@ fn identifying_names_are_replaced_by_plans_that_infer() {
     let leaving = released.receipt.to_text() + &released.report.leaving().to_json_text();
     assert!(!leaving.contains("okonkwo") && !leaving.contains("7730215"));
     assert_eq!(names(&Extract::new(&files[1..]).release("in", &built_in())), [message]);
-    assert_eq!(names(&Extract::new(&files).release("in", &own_plan("")))[1], files[1].0);
+    assert_eq!(names(&Extract::new(&files).release("in", &own_plan("")))[1], message);
 }
 
 #[test]
@@ -316,7 +309,7 @@ fn numbers_and_dates_of_a_workbook_keep_their_types() {
         sheet.write(row, 4, 5.1).unwrap().write(row, 5, "61").unwrap();
     }
     let book = book.save_to_buffer().unwrap();
-    for (plan, expected) in [(built_in(), vec!["visit_date", "glucose"]), (own_plan(""), vec![])] {
+    for plan in [built_in(), own_plan("")] {
         let extract = Extract::new(&[("a.xlsx", &book)]);
         extract.release("in", &plan);
         let mut book =
@@ -324,7 +317,10 @@ fn numbers_and_dates_of_a_workbook_keep_their_types() {
         let (_, typed) = book.typed_table(&book.sheets()[0].clone()).unwrap().unwrap();
         let text = extract.text("out/a.xlsx");
         let header: Vec<&str> = text.split([',', '\n']).collect();
-        assert_eq!(typed.iter().map(|at| header[*at]).collect::<Vec<_>>(), expected);
+        assert_eq!(
+            typed.iter().map(|at| header[*at]).collect::<Vec<_>>(),
+            ["visit_date", "glucose"]
+        );
     }
 }
 
@@ -337,13 +333,10 @@ fn replaced(mut bytes: Vec<u8>, old: &[u8], new: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn names_in_code_page_850_are_read_by_current_rules() {
+fn names_in_code_page_850_are_read() {
     let archive = replaced(zip(&[("GrXXe.csv", VISITS)]), b"GrXXe", b"Gr\x94\xe1e");
-    let listed = format!("{}.csv", encoding_rs::GBK.decode(b"Gr\x94\xe1e").0);
-    for (plan, name) in [(built_in(), "Größe.csv"), (own_plan(""), &listed)] {
-        let extract = Extract::new(&[("a.zip", &archive)]);
-        assert_eq!(names(&extract.release("in/a.zip", &plan)), [name]);
-    }
+    let extract = Extract::new(&[("a.zip", &archive)]);
+    assert_eq!(names(&extract.release("in/a.zip", &built_in())), ["Größe.csv"]);
 }
 
 #[test]
@@ -372,18 +365,13 @@ fn spss(count: i32, missing: &[f64], pressures: &[f64]) -> Vec<u8> {
 }
 
 #[test]
-fn declared_missing_values_of_spss_are_empty_under_current_rules() {
+fn declared_missing_values_of_spss_are_empty() {
     let file = spss(-3, &[990.0, 999.0, -1.0], &[120.0, 995.0, -1.0, 135.0]);
-    let earlier = Plan::from_toml(builtin::text("hipaa-limited-data-set@3").unwrap()).unwrap();
-    for (plan, expected) in
-        [(built_in(), ["", "", "120", "135"]), (earlier, ["-1", "120", "135", "995"])]
-    {
-        let extract = Extract::new(&[("bp.sav", &file)]);
-        extract.release("in", &plan);
-        let text = extract.text("out/bp.csv");
-        let mut pressures: Vec<_> =
-            text.lines().skip(1).filter_map(|line| line.split(',').nth(1)).collect();
-        pressures.sort_unstable();
-        assert_eq!(pressures, expected);
-    }
+    let extract = Extract::new(&[("bp.sav", &file)]);
+    extract.release("in", &built_in());
+    let text = extract.text("out/bp.csv");
+    let mut pressures: Vec<_> =
+        text.lines().skip(1).filter_map(|line| line.split(',').nth(1)).collect();
+    pressures.sort_unstable();
+    assert_eq!(pressures, ["", "", "120", "135"]);
 }

@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::assess::{Knowledge, Measurement};
-use medveil_deid_core::delivery::Exports;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_report::Warning;
-use medveil_run::{Run, RunOptions, deidentify};
+use medveil_run::{Run, RunOptions, deidentify_and_approve};
 
 use crate::common::runs;
 use crate::deliveries::{birth, demographics, export, sex, table};
@@ -28,8 +27,9 @@ impl Hospital {
         let inputs = self.write(name, files);
         let run = Run::new(plan(plan_name), self.options()).unwrap();
         let request = run.request(&inputs, Language::En).unwrap();
-        deidentify(&request, &self.path(name), false, &runs::job(&AtomicBool::new(false))).unwrap();
-        request.study.measurement().unwrap()
+        let cancelled = AtomicBool::new(false);
+        let (out, job) = (self.path(name), runs::job(&cancelled));
+        deidentify_and_approve(&request, &out, false, &job, &mut |_, _| Ok(())).unwrap().measurement
     }
 }
 
@@ -55,20 +55,6 @@ fn absence_means_deletion_only_once_exports_are_stated_to_be_complete() {
         deliver("c", 2..79, Hospital::complete(hospital.options()));
         assert_eq!((hospital.counts(), hospital.last().deletions.len()), ([77, 0, 0, 3, 0], 3));
         deliver("d", 3..79, hospital.options());
-        assert_eq!(hospital.last().deletions.len(), 1);
-    }
-}
-
-#[test]
-fn a_study_that_began_under_rules_5_has_complete_exports() {
-    let hospital = Hospital::new();
-    let old = || plan("hipaa-limited-data-set@5");
-    hospital.try_release("a", &export(0..20), old(), hospital.options()).unwrap();
-    let mut options = hospital.options();
-    options.exports = Some(Exports::Increments);
-    assert!(hospital.try_release("b", &export(1..20), old(), options).is_err());
-    for (name, first, plan) in [("b", 1, old()), ("c", 2, plan(LIMITED))] {
-        hospital.try_release(name, &export(first..20), plan, hospital.options()).unwrap();
         assert_eq!(hospital.last().deletions.len(), 1);
     }
 }

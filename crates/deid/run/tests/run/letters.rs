@@ -214,7 +214,6 @@ fn notes_and_documents_get_the_pseudonym_the_shift_and_the_record_of_their_patie
     assert!(read(out.join("summary.xml")).contains(&day.replace('-', "")));
     assert_eq!(note(second[0]), "今日[姓名]较前好转，咳嗽减轻。");
     assert!(out.join("note-2.txt").exists(), "a note about two patients is given to neither");
-    assert!(!release("@3", &files, home.path()).join("patients").exists());
 }
 
 #[test]

@@ -14,7 +14,7 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_report::{Treatment, Verdict};
-use medveil_run::{Released, Run, StudyHistory, deidentify, deidentify_with_outcome};
+use medveil_run::{Released, Run, StudyHistory, deidentify, deidentify_and_approve};
 use serde_json::{Value, json};
 
 use crate::common::runs;
@@ -223,7 +223,7 @@ fn release_with_notes(hospital: &Hospital, patients: &[Patient], files: &[Input]
     let request = run.request(&inputs, Language::En).unwrap();
     let cancelled = AtomicBool::new(false);
     let (out, job) = (hospital.path("a"), runs::job(&cancelled));
-    deidentify_with_outcome(&request, &out, false, &job, &mut |_, _| Ok(())).unwrap().measurement
+    deidentify_and_approve(&request, &out, false, &job, &mut |_, _| Ok(())).unwrap().measurement
 }
 
 fn note(hospital: &Hospital, pseudonym: &str) -> String {

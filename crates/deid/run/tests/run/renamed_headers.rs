@@ -139,7 +139,8 @@ fn release(plan: &Plan, raw: &Path, dictionary: &Schema) -> (Vec<String>, Measur
     let folder = tempfile::tempdir().unwrap();
     let study = runs::study(plan, "renamed").with_extract(Extract::declared(dictionary.clone()));
     let (out, cancelled) = (folder.path().join("out"), AtomicBool::new(false));
-    runs::release_for(plan, &study, [1; 32], &[raw.to_owned()], &out, &runs::job(&cancelled));
+    let outcome =
+        runs::outcome(&[], plan, &study, [1; 32], &[raw.to_owned()], &out, &runs::job(&cancelled));
     let mut rows = Vec::new();
     for table in dictionary.tables() {
         let text = fs::read_to_string(out.join(&table.file)).unwrap();
@@ -148,7 +149,7 @@ fn release(plan: &Plan, raw: &Path, dictionary: &Schema) -> (Vec<String>, Measur
     // The shuffle depends on the size of a file, and so on the length of its headers.
     rows.sort();
     // The account names its variables. Their order and figures must agree.
-    let mut measurement = study.measurement().unwrap();
+    let mut measurement = outcome.measurement;
     measurement.variables.iter_mut().for_each(|variable| variable.name.clear());
     (rows, measurement)
 }

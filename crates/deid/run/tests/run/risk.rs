@@ -11,8 +11,8 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::study::{Handover, MasterKey, Study};
-use medveil_report::{Conclusion, Document, NextStep, Verdict};
-use medveil_run::{Rerun, verify_and_measure};
+use medveil_report::{Conclusion, NextStep, Verdict};
+use medveil_run::{Rerun, verify};
 use medveil_schema::{KnownAs, Schema};
 
 use crate::common::runs;
@@ -95,11 +95,11 @@ impl Release {
     fn run(home: tempfile::TempDir, plan: &Plan, study: &Study) -> Release {
         let (inputs, out) = ([home.path().join("raw")], home.path().join("out"));
         let cancelled = AtomicBool::new(false);
-        let released =
-            runs::release_for(plan, study, [1; 32], &inputs, &out, &runs::job(&cancelled));
-        let document = Document::new(&released.report, study);
+        let outcome =
+            runs::outcome(&[], plan, study, [1; 32], &inputs, &out, &runs::job(&cancelled));
+        let document = outcome.document(study);
         let (level, conclusion) = (document.grading.level, document.conclusion.unwrap());
-        Release { home, verdict: released.report.verdict, level, conclusion }
+        Release { home, verdict: outcome.released.report.verdict, level, conclusion }
     }
 
     fn text(&self, path: &str) -> String {
@@ -329,18 +329,15 @@ fn the_number_of_a_contact_is_not_proposed_as_the_patients_own() {
 }
 
 #[test]
-fn an_earlier_plan_still_releases_and_is_measured_again() {
-    let release = Release::new("gbt-37964-controlled@3");
-    // Its results keep the true day of discharge.
-    assert!(release.verdict == Verdict::Breached && release.guess(Knowledge::OneVisit) > 0.5);
+fn a_repeated_run_measures_the_same_risk() {
+    let release = Release::new("gbt-37964-controlled");
     let (key, inputs) = (MasterKey::from_bytes(runs::KEY), [release.home.path().join("raw")]);
     let rerun = Rerun { inputs: &inputs, key: &key, seed: None, folder: None, earlier: &[] };
     let (receipt, cancelled) =
         (release.home.path().join("out/receipt.json"), AtomicBool::new(false));
-    let (verification, again) =
-        verify_and_measure(&receipt, Some(&rerun), &runs::job(&cancelled)).unwrap();
+    let verification = verify(&receipt, Some(&rerun), &runs::job(&cancelled)).unwrap();
     assert!(verification.holds());
-    assert_eq!(again, Some(release.conclusion));
+    assert_eq!(verification.conclusion, Some(release.conclusion));
 }
 
 /// Events with a term and one of its wordings, in quotes as R writes them. One wording is rare.

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_run::discover;
+use medveil_run::{Discovery, open_content};
 
 fn files() -> [PathBuf; 4] {
     let labs = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/statistical/labs");
@@ -18,8 +18,13 @@ fn each_package_gives_the_same_table_with_dates_and_labels() {
         "0123456789".repeat(210)
     );
     for path in files() {
-        let source = discover(std::slice::from_ref(&path)).unwrap().files.remove(0);
-        assert_eq!(std::io::read_to_string(source.open().unwrap()).unwrap(), expected, "{path:?}");
+        let source =
+            Discovery::new(std::slice::from_ref(&path)).unwrap().report_skipped().remove(0);
+        assert_eq!(
+            std::io::read_to_string(source.content().unwrap()).unwrap(),
+            expected,
+            "{path:?}"
+        );
         assert_eq!(source.name, "labs.csv");
         assert_eq!((source.labels().len(), source.labels()["glucose"].as_str()), (2, "血糖"));
     }
@@ -31,7 +36,7 @@ fn a_file_that_ends_within_its_records_is_refused() {
     for path in files() {
         let (bytes, cut) = (std::fs::read(&path).unwrap(), folder.path().join("cut"));
         std::fs::write(&cut, &bytes[..bytes.len() - 160]).unwrap();
-        let error = discover(&[cut]).map(|_| path).unwrap_err().to_string();
+        let error = open_content(&cut).map(|_| path).unwrap_err().to_string();
         assert!(error.ends_with("damaged or truncated"), "{error}");
     }
 }

@@ -56,36 +56,3 @@ fn stages_import_only_earlier_stages() {
         }
     }
 }
-
-/// Other code asks `rules.rs` for a behaviour by its name.
-#[test]
-fn at_most_five_files_test_for_a_version() {
-    let tests_version = |line: &str| {
-        let compares = |name: &&str| {
-            let operators = [" <", " >", " ==", " !=", " @ "];
-            operators.iter().any(|operator| line.contains(&format!("{name}{operator}")))
-        };
-        let versions = ["rules.version", "rules().version", "head.version", ".engine"];
-        line.contains("repeats(") && line.contains("engine")
-            || line.contains(".engine.starts_with(")
-            || versions.iter().any(compares)
-    };
-    let is_product = |path: &PathBuf| {
-        path.extension().is_some_and(|extension| extension == "rs")
-            && !path.iter().any(|part| part == "tests" || part == "tests.rs")
-    };
-    let folders = |parent: &Path| {
-        let paths = fs::read_dir(parent).unwrap().map(|entry| entry.unwrap().path());
-        paths.filter(|path| path.is_dir()).collect::<Vec<_>>()
-    };
-    let layers = folders(Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap());
-    let sources = layers.iter().flat_map(|layer| folders(layer)).map(|path| path.join("src"));
-    let mut found: Vec<_> =
-        sources.filter(|path| path.is_dir()).flat_map(|path| files(&path)).collect();
-    found.retain(is_product);
-    found.retain(|path| {
-        let text = fs::read_to_string(path).unwrap();
-        text.lines().take_while(|line| *line != "mod tests {").any(tests_version)
-    });
-    assert!((1..=5).contains(&found.len()), "{found:#?}");
-}

@@ -9,7 +9,8 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use medveil_deid_core::detect::Options;
 use medveil_deid_core::plan::Plan;
-use medveil_run::{Released, discover, open_text, scan, verify};
+use medveil_run::{Discovery, Released, open_content, scan_extract, verify};
+use medveil_schema::Schema;
 use rust_xlsxwriter::{ExcelDateTime, Format, Workbook, Worksheet};
 use tempfile::TempDir;
 
@@ -73,7 +74,7 @@ impl Home {
     }
 
     fn text(&self, name: &str) -> String {
-        std::io::read_to_string(open_text(&self.path(name)).unwrap()).unwrap()
+        std::io::read_to_string(open_content(&self.path(name)).unwrap()).unwrap()
     }
 }
 
@@ -115,7 +116,8 @@ fn a_sheet_is_released_as_its_csv_would_be() {
         ],
     );
     let released = home.release(&book, "of-book");
-    assert_eq!(home.text("of-book/visits.xlsx"), home.text("of-csv/visits.csv"));
+    // A cell of a workbook is typed as text, so only CSV needs the guard against formulas.
+    assert_eq!(home.text("of-book/visits.xlsx"), home.text("of-csv/visits.csv").replace("'=", "="));
     let report = released.report.to_json_text();
     for named in ["read like the others: E", "not read: Codes"] {
         assert!(report.contains(named), "{report}");
@@ -143,9 +145,9 @@ fn each_table_of_a_workbook_is_one_of_the_release() {
     assert_eq!(files, ["ward/Patients.xlsx", "ward/Visits.xlsx"]);
     assert_eq!(released.skipped, ["ward.xlsx, sheet `Read me`"]);
     // One sheet can be named after its workbook, as messages write it.
-    let one = discover(&[book.join("Visits")]).unwrap();
-    assert_eq!(one.files.len(), 1);
-    assert!(discover(&[book.join("Nurses")]).is_err());
+    let one = Discovery::new(&[book.join("Visits")]).unwrap();
+    assert_eq!(one.report_skipped().len(), 1);
+    assert!(Discovery::new(&[book.join("Nurses")]).is_err());
 }
 
 #[test]
@@ -238,7 +240,9 @@ fn what_cannot_be_read_is_refused_with_its_place() {
     ] {
         let book = home.workbook(name, &[("Ward 7", &fill)]);
         let error =
-            scan(&[book], Options::default(), &runs::job(&cancelled)).unwrap_err().to_string();
+            scan_extract(&[book], &Schema::default(), Options::default(), &runs::job(&cancelled))
+                .unwrap_err()
+                .to_string();
         for part in [name, "`Ward 7`", place, reason] {
             assert!(error.contains(part), "{error}");
         }

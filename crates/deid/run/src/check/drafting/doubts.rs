@@ -58,15 +58,14 @@ impl Inspection<'_> {
                  请在导出时把院区代码加在编号之前，或用 `medveil review` 确认他们是同一人"
             )
         };
-        places.filter(|place| self.may_change && !self.is_reviewed(*place)).map(refusal).collect()
+        places.filter(|place| !self.is_reviewed(*place)).map(refusal).collect()
     }
 
     /// Whether a column counts as text only because nothing else fits. The cleaner needs sentences,
     /// and would release most of a list of streets.
     fn may_be_no_text(&self, place: ColumnId) -> bool {
         let is_brief = |text: &str| text.len() <= 60 && !text.contains('。');
-        self.follows_dictionary
-            && header_kind(&self.column(place).name) != Some(Kind::FreeText)
+        header_kind(&self.column(place).name) != Some(Kind::FreeText)
             && self.sample(place).percent(is_brief) >= 70
     }
 

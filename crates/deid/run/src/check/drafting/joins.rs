@@ -128,8 +128,7 @@ impl Inspection<'_> {
             words!("has the values of the removed column `{name}`", "含有已删除的列“{name}”的取值");
         let keep = Answer::keep().declaring(self.declaration(child, self.column(child).clone()));
         let protect = self.protection(child, self.emptied(child));
-        let is_changed =
-            is_firm && self.may_change && self.treatment(child).basis != ActionBasis::Name;
+        let is_changed = is_firm && self.treatment(child).basis != ActionBasis::Name;
         if is_changed {
             self.change(child, self.emptied(child), &evidence);
         }
@@ -165,7 +164,7 @@ impl Inspection<'_> {
             && own.basis != ActionBasis::Name
             && !self.has_confirmed_join(child)
             && self.treatment_of(child.0, &joined).agrees(&joined, (&other, self.column(parent)));
-        let concern = if is_firm && can_repair && self.may_change {
+        let concern = if is_firm && can_repair {
             for (place, column) in self.joined_columns(child, parent) {
                 if !self.is_confirmed(place) {
                     self.tables[place.0].columns[place.1] = column;

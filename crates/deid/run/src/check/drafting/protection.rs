@@ -26,7 +26,7 @@ impl Inspection<'_> {
         let protect = self.protection(place, after.clone());
         // The plan's author has decided about a column that a rule names.
         let is_free = self.treatment(place).basis != ActionBasis::Name && !before.required;
-        let concern = if found.is_firm && is_free && self.may_change {
+        let concern = if found.is_firm && is_free {
             if matches!(
                 found.relation,
                 ColumnRelation::EndsOnCommonDay | ColumnRelation::SpansDates

@@ -67,7 +67,7 @@ fn variable(variable: &XportVariable) -> Variable {
     Variable { name, label, meaning, correction: correction.map(Correction::Meaning) }
 }
 
-/// The meaning of the date formats that rules before version 4 take for numbers.
+/// The meaning of the rarer date formats. A number that is no such date is no fault here.
 fn rarer_date(format: &str) -> Option<NumberMeaning> {
     let is_among = |families: &str| families.split(' ').any(|family| format.starts_with(family));
     // International formats begin with a language, as in `DEUDFDD`.

@@ -24,7 +24,7 @@ pub(super) struct Variable {
     pub(super) correction: Option<Correction>,
 }
 
-/// What rules before version 4 overlook in a column.
+/// What a run changes in a column before it reads the table.
 pub(super) enum Correction {
     /// Its numbers are dates.
     Meaning(NumberMeaning),

@@ -30,6 +30,19 @@ struct Property {
     required: bool,
 }
 
+impl Property {
+    /// Whether its absence would make the object invalid, or change its meaning.
+    fn is_needed(&self) -> bool {
+        self.required || self.key.starts_with("deceased")
+    }
+
+    fn can_be_masked(&self) -> bool {
+        let is_primitive_choice = |node: &Node| !node.is_object && node.name != self.key;
+        !["url", "div", "resource"].contains(&&*self.key)
+            && !self.nodes.iter().any(is_primitive_choice)
+    }
+}
+
 /// Applies rules (`true` keeps) to a resource.
 pub fn apply(rules: &[(Path, bool)], keep_unmatched: bool, record: &Value) -> Value {
     let Value::Object(object) = record else { panic!("a resource is an object") };
@@ -270,7 +283,7 @@ fn written_object(
             aligned.iter().map(|(_, s)| s.clone().unwrap_or(Value::Null)).collect();
         let stays = values.iter().any(|v| !v.is_null());
         lost |= values.len() < property.nodes.len() || (had && !stays);
-        invalid |= had && !stays && property.required;
+        invalid |= had && !stays && property.is_needed() && !property.can_be_masked();
         let shape = |values: Vec<Value>| {
             if property.list { Value::Array(values) } else { values.into_iter().next().unwrap() }
         };
@@ -312,5 +325,27 @@ pub fn without_labels(value: &mut Value) {
         }
         Value::Array(items) => items.iter_mut().for_each(without_labels),
         _ => {}
+    }
+}
+
+/// Removes the masks of required elements, since this implementation writes none.
+pub fn without_masks(value: &mut Value) {
+    match value {
+        Value::Object(map) => {
+            map.retain(|_, member| !is_mask(member));
+            map.values_mut().for_each(without_masks);
+        }
+        Value::Array(items) => items.iter_mut().for_each(without_masks),
+        _ => {}
+    }
+}
+
+/// Whether a value says nothing but that something is masked.
+fn is_mask(value: &Value) -> bool {
+    match value {
+        Value::Object(map) if map.get("valueCode").is_some_and(|code| code == "masked") => true,
+        Value::Object(map) => !map.is_empty() && map.values().all(is_mask),
+        Value::Array(items) => items.len() == 1 && is_mask(&items[0]),
+        _ => false,
     }
 }

@@ -8,7 +8,9 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study};
-use medveil_run::{Released, Request, Rerun, deidentify, verify};
+use medveil_run::{
+    DatasetError, Released, Request, Rerun, RunOutcome, deidentify_and_approve, verify,
+};
 use medveil_table::{Hints, Job};
 
 pub const KEY: [u8; 32] = [7; 32];
@@ -64,6 +66,32 @@ pub fn release_after(
     out: &Path,
     job: &Job<'_>,
 ) -> Released {
+    outcome(earlier, plan, study, leaves, inputs, out, job).released
+}
+
+/// The same, with all results of the run.
+pub fn outcome(
+    earlier: &[PathBuf],
+    plan: &Plan,
+    study: &Study,
+    leaves: [u8; 32],
+    inputs: &[PathBuf],
+    out: &Path,
+    job: &Job<'_>,
+) -> RunOutcome {
+    try_outcome(earlier, plan, study, leaves, inputs, out, job).unwrap()
+}
+
+/// The same for a run that may stop.
+pub fn try_outcome(
+    earlier: &[PathBuf],
+    plan: &Plan,
+    study: &Study,
+    leaves: [u8; 32],
+    inputs: &[PathBuf],
+    out: &Path,
+    job: &Job<'_>,
+) -> Result<RunOutcome, DatasetError> {
     let key = MasterKey::from_bytes(KEY);
     let request = Request {
         inputs,
@@ -77,7 +105,7 @@ pub fn release_after(
         language: Language::En,
         settled: &BTreeMap::new(),
     };
-    deidentify(&request, out, false, job).unwrap()
+    deidentify_and_approve(&request, out, false, job, &mut |_, _| Ok(()))
 }
 
 /// Repeats the run of a release, and checks that the result is the same.

@@ -5,10 +5,9 @@ use medveil_deid_core::code::calendar::Date;
 use medveil_report::Conclusion;
 use medveil_schema::Schema;
 
-use super::{Folder, LIMITED, SAFE_HARBOR};
+use super::{ENCLAVE, Folder, LIMITED, SAFE_HARBOR};
 
 const COHORT: &str = "research-cohort";
-const ENCLAVE: &str = "gbt-37964-enclave";
 
 /// So many days after the start of 2015.
 fn day(days: i32) -> String {
@@ -75,7 +74,7 @@ fn the_risk_is_graded_as_if_dates_were_not_shifted() {
         folder.release(plan);
         folder.conclusion().grade(Knowledge::OneVisit).unwrap().guess
     };
-    assert!(found(COHORT) > 0.99 && found("research-cohort@4") < 0.2);
+    assert!(found(COHORT) > 0.99);
 }
 
 #[test]

@@ -145,11 +145,9 @@ fn classes_start_again_from_k_once_a_telling_column_has_gone() {
         ("facts.csv", facts),
     ];
     let entry = "columns = [{ name = 'concept', type = 'code', reviewed = true }]";
-    let [earlier, now] = ["research-cohort@5", COHORT].map(|plan| {
-        let hospital = Hospital::new();
-        hospital.describe_and_release("a", &files, plan, entry).unwrap();
-        assert_eq!(hospital.rows("a/facts.csv", &[1]).len(), 1);
-        hospital.rows("a/patients.csv", &[1, 2, 3, 4]).len()
-    });
-    assert!(earlier <= 3 && now >= 15, "{earlier} and {now}");
+    let hospital = Hospital::new();
+    hospital.describe_and_release("a", &files, COHORT, entry).unwrap();
+    assert_eq!(hospital.rows("a/facts.csv", &[1]).len(), 1);
+    let classes = hospital.rows("a/patients.csv", &[1, 2, 3, 4]).len();
+    assert!(classes >= 15, "{classes}");
 }

@@ -14,7 +14,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::detect::Language;
-use medveil_run::{Run, RunOutcome, deidentify_with_outcome};
+use medveil_run::{Run, RunOutcome, deidentify_and_approve};
 use medveil_schema::Schema;
 
 use crate::common::runs;
@@ -92,7 +92,7 @@ impl Hospital {
         let request = run.request(&inputs, Language::En).unwrap();
         let cancelled = AtomicBool::new(false);
         let job = runs::job(&cancelled);
-        deidentify_with_outcome(&request, &self.path(name), false, &job, &mut |_, _| Ok(()))
+        deidentify_and_approve(&request, &self.path(name), false, &job, &mut |_, _| Ok(()))
             .map_err(|error| error.to_string())
     }
 

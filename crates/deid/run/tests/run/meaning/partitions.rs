@@ -36,9 +36,9 @@ impl Cells for Block<'_> {
 
 fn survey(rows: &[[String; 6]], partition: usize) -> (Schema, usize) {
     let mut schema = Schema::from_toml(DICTIONARY).unwrap();
-    let mut driver = Indexer::new(&schema).with_survey(&schema, true);
+    let mut driver = Indexer::new(&schema).with_survey(&schema);
     for rows in rows.chunks(partition).rev() {
-        let mut task = Indexer::new(&schema).with_survey(&schema, true);
+        let mut task = Indexer::new(&schema).with_survey(&schema);
         task.add(&schema.tables()[0], &[true; 6], &Block(rows));
         driver.absorb(task.into_part());
     }

@@ -10,7 +10,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::Plan;
 use medveil_report::{Document, Report, Treatment};
-use medveil_run::{Run, deidentify};
+use medveil_run::{Run, deidentify_and_approve};
 
 use super::{
     PLAN, add_documents_and_images, fhir, inpatients, messages, one_visit, population, tables,
@@ -22,8 +22,9 @@ fn release(hospital: &Hospital, name: &str, files: &[Input], plan: Plan) -> (Doc
     let (inputs, stop) = (hospital.write(name, files), AtomicBool::new(false));
     let run = Run::new(plan, hospital.options()).unwrap();
     let request = run.request(&inputs, Language::En).unwrap();
-    let released = deidentify(&request, &hospital.path(name), false, &runs::job(&stop)).unwrap();
-    (Document::new(&released.report, request.study), released.report)
+    let (out, job) = (hospital.path(name), runs::job(&stop));
+    let outcome = deidentify_and_approve(&request, &out, false, &job, &mut |_, _| Ok(())).unwrap();
+    (outcome.document(request.study), outcome.released.report)
 }
 
 fn entry(document: &Document, kind: Kind) -> Entry {

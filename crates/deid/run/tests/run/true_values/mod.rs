@@ -10,7 +10,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::Plan;
-use medveil_run::{Run, deidentify_with_outcome};
+use medveil_run::{Run, deidentify_and_approve};
 use serde_json::Value;
 
 use self::formats::{Format, Patient, Shown, date, population};
@@ -38,7 +38,7 @@ impl Delivery {
         options.crosswalk = Some(crosswalk.clone());
         let (run, stop) = (Run::new(plan, options).unwrap(), AtomicBool::new(false));
         let (request, job) = (run.request(&inputs, Language::En).unwrap(), runs::job(&stop));
-        let outcome = deidentify_with_outcome(&request, &out, false, &job, &mut |_, _| Ok(()));
+        let outcome = deidentify_and_approve(&request, &out, false, &job, &mut |_, _| Ok(()));
         let outcome = outcome.unwrap_or_else(|error| panic!("{format:?}, {name}: {error}"));
 
         let (mut released, crosswalk) =

@@ -16,6 +16,21 @@ fn value(item: &str, n: usize) -> String {
     }
 }
 
+/// A dictionary of version 2, which confirms the table as a whole.
+const WITHOUT_ITEMS: &str = r#"version = 2
+
+[[table]]
+file = "facts.csv"
+patient = "patient_id"
+confirmed-by = "Lin"
+columns = [
+    { name = "patient_id", kind = "patient-id", key = "patient", confirmed-by = "Lin" },
+    { name = "concept", type = "category", known-as = "chart", confirmed-by = "Lin" },
+    { name = "nval", type = "number", known-as = "chart", confirmed-by = "Lin" },
+    { name = "flag", type = "category", known-as = "chart", confirmed-by = "Lin" },
+]
+"#;
+
 fn write(export: &Export, items: &[&str]) {
     let rows = (0..PATIENTS).flat_map(|n| {
         items.iter().map(move |item| {
@@ -54,13 +69,8 @@ fn an_item_that_is_a_birth_date_keeps_only_its_year() {
 
 #[test]
 fn an_identifying_item_is_withheld_from_drafts_and_under_dictionaries_without_items() {
-    let older = confirmed("hipaa-safe-harbor@5", &["weight", "pulse"]).dictionary.to_toml();
-    assert!(!older.contains("item("));
-    let older = &*older.replace("version = 3", "version = 2");
-    for (plan, dictionary) in
-        [(HARBOR, older), (HARBOR, "version = 2"), ("hipaa-safe-harbor@5", older)]
-    {
-        let mut export = Export::new(plan);
+    for dictionary in [WITHOUT_ITEMS, "version = 2"] {
+        let mut export = Export::new(HARBOR);
         write(&export, &["DEM:birth", "pulse"]);
         export.dictionary = Schema::from_toml(dictionary).unwrap();
         assert!(export.release().contains("facts.nval[DEM:birth]"));
@@ -210,7 +220,7 @@ fn the_supplemental_qualifiers_of_a_trial_are_items() {
 
 #[test]
 fn without_a_list_an_item_that_the_first_delivery_lacked_is_withheld() {
-    let older = confirmed("hipaa-safe-harbor@5", &["weight", "pulse"]).dictionary;
+    let older = Schema::from_toml(WITHOUT_ITEMS).unwrap();
     let mut export = Export::new(HARBOR);
     export.dictionary = older.clone();
     write(&export, &["weight", "pulse"]);

@@ -110,13 +110,9 @@ impl Export {
         let never = AtomicBool::new(false);
         let job = Job { memory: 1 << 18, ..job(&never) };
         assert_eq!(job.block_size(), BLOCK_SIZE);
-        medveil_run::deidentify_with_outcome(
-            &request,
-            &self.path("out"),
-            true,
-            &job,
-            &mut |_, _| Ok(()),
-        )
+        medveil_run::deidentify_and_approve(&request, &self.path("out"), true, &job, &mut |_, _| {
+            Ok(())
+        })
         .unwrap_or_else(|error| panic!("{error}"))
     }
 
@@ -136,8 +132,9 @@ impl Export {
     /// The rows of a released file, or of all files in a folder.
     fn rows(&self, name: &str) -> Vec<Row> {
         let mut rows = Vec::new();
-        for source in
-            medveil_run::discover(&[self.path("out").join(name)]).expect("a release").files
+        for source in medveil_run::Discovery::new(&[self.path("out").join(name)])
+            .expect("a release")
+            .report_skipped()
         {
             let mut lines: Vec<Vec<String>> = Vec::new();
             let read = source.read_rows(&job(&AtomicBool::new(false)), &mut |cells| {

@@ -14,20 +14,15 @@ fn export(plan: &str, header: &str, cells: impl Fn(usize) -> String) -> Export {
 
 #[test]
 fn coordinates_leave_neither_in_a_text_nor_in_a_kept_cell() {
-    for (plan, is_released) in [(COHORT, false), ("research-cohort@5", true)] {
-        let export = export(plan, "note,scene", |n| match n {
-            7 => "\"Fell at 48.8583, 2.2944 and was brought in.\",lat 48.858".to_owned(),
-            _ => format!(
-                "The pain began {n} hours ago and is better now.,{}",
-                ["home", "work"][n % 2]
-            ),
-        });
-        export.release();
-        let row = &export.rows("cases.csv")[7];
-        assert!(row["note"].ends_with("was brought in."));
-        assert_eq!(row["note"].contains("48.858"), is_released);
-        assert!(is_released || row["scene"].is_empty());
-    }
+    let export = export(COHORT, "note,scene", |n| match n {
+        7 => "\"Fell at 48.8583, 2.2944 and was brought in.\",lat 48.858".to_owned(),
+        _ => format!("The pain began {n} hours ago and is better now.,{}", ["home", "work"][n % 2]),
+    });
+    export.release();
+    let row = &export.rows("cases.csv")[7];
+    assert!(row["note"].ends_with("was brought in."));
+    assert!(!row["note"].contains("48.858"));
+    assert!(row["scene"].is_empty());
 }
 
 #[test]
