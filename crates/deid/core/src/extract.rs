@@ -133,7 +133,7 @@ impl Extract {
         &self.withheld
     }
 
-    /// Under rules 4, removes the comments and conclusions of FHIR that the plan would clean.
+    /// Removes the comments and conclusions of FHIR that the plan would clean.
     #[must_use]
     pub fn with_comments_withheld(self, withholds_comments: bool) -> Extract {
         Extract { withholds_comments, ..self }

@@ -94,11 +94,6 @@ impl RoundingSteps {
         1.0 / self.parts as f64
     }
 
-    /// The step of the shares in [`Found`].
-    pub fn found_step(self) -> f64 {
-        self.step() / 10.0
-    }
-
     /// Rounds shares of persons in steps that are ten times as fine, because one person changes
     /// them less.
     fn found(self, exact: Found) -> Found {

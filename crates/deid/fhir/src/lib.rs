@@ -358,7 +358,7 @@ impl FhirExecutor {
                 labels: Labels::of(method),
                 identity: change.is_token(),
                 restorable: found.action.is_reversible(),
-                shifts: change == Change::Shifted && plan.relies_on_shift(),
+                shifts: change == Change::Shifted && plan.relies_on_shift(study),
                 cost: match Loss::of_parameters(&found.action.parameters()) {
                     // A loss that does not fit into the integers is more than any budget grants.
                     Some(loss) => loss.exactly().unwrap_or((u64::MAX, u64::MAX)),

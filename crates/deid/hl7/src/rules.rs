@@ -502,7 +502,7 @@ impl<'a> Builder<'a> {
             is_token: found.action.method().change.is_token(),
             kind,
             shifts: found.action.method().change == Change::Shifted,
-            hides_shift: self.plan.relies_on_shift(),
+            hides_shift: self.plan.relies_on_shift(self.study),
             cost: match Loss::of_parameters(&found.action.parameters()) {
                 // A loss that does not fit into the integers is more than any budget grants.
                 Some(loss) => loss.exactly().unwrap_or((u64::MAX, u64::MAX)),

@@ -152,7 +152,7 @@ impl Linker {
             measurement: Measurement::new(Knowledge::assumed_by(plan), Linker::limit(plan)),
             exposure: 1.0 / convention(plan.head.release_model).cell_size as f64,
             threads: NonZeroUsize::MIN,
-            relies_on_shift: plan.relies_on_shift(),
+            relies_on_shift: plan.relies_on_shift(study),
             accounts: BTreeMap::new(),
             guide: Guide {
                 seed,

@@ -211,12 +211,7 @@ fn read(
         let difference = failed.difference.clone().unwrap_or_else(|| Message::verbatim(""));
         return Err(fault(
             folder,
-            phrase!(
-                "check `{}` failed: {}",
-                "未通过核验“{}”：{}",
-                failed.title(),
-                difference
-            ),
+            phrase!("check `{}` failed: {}", "未通过核验“{}”：{}", failed.title(), difference),
         ));
     }
     let shown = path.display().to_string();

@@ -40,26 +40,23 @@ pub fn note_registration(key: &Path, label: &str, schema: &str) -> io::Result<()
     list.write_all(format!("{label}\n").as_bytes())
 }
 
-/// Adds the patients and labels that delivery `number` shows in its `folder` to a register. The
-/// caller vouches for the files. Returns `None` if they or the register cannot be read.
+/// A register of the patients and labels that delivery `number` shows in its `folder`. The caller
+/// vouches for the files. Returns `None` if one is missing.
 pub fn import_delivery(
-    register: &Sealed,
     (folder, receipt): (&Path, &Receipt),
     number: u64,
     study: &Study,
     job: &Job<'_>,
 ) -> Option<Sealed> {
-    let mut register: Register = register.open(study)?;
     let class_size = LocalRecoding::frozen_class_size(&receipt.plan().ok()?);
     if !receipt.files.iter().all(|file| folder.join(&file.path).exists()) {
         return None;
     }
-    register.import(&earlier::read(folder, receipt, job), class_size);
 
-    // The deliveries in between may have shown other labels.
-    let number = u32::try_from(number).ok()?;
-    register.has_other_labels |= register.deliveries + 1 < number;
-    register.deliveries = number.max(register.deliveries + 1);
+    // The earlier deliveries may have shown other labels.
+    let deliveries = u32::try_from(number).ok()?;
+    let mut register = Register { deliveries, has_other_labels: number > 1, ..Register::default() };
+    register.import(&earlier::read(folder, receipt, job), class_size);
     Some(Sealed::new(study, &register))
 }
 

@@ -7,6 +7,7 @@ use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
+use medveil_deid_core::study::Study;
 use medveil_report::{FileReport, Warning};
 use medveil_schema::{Clue, Column, Join, Table};
 use medveil_words::{Text, Words, words};
@@ -43,6 +44,7 @@ pub fn describe_join(join: &Join) -> Words {
 /// Reviews the files of a run one by one.
 pub(super) struct FileReviewer<'a> {
     plan: &'a Plan,
+    relies_on_shift: bool,
     extract: &'a Extract,
     /// The first column of each key, with its action.
     treatments: BTreeMap<&'a str, (String, Option<Value>)>,
@@ -53,12 +55,20 @@ pub(super) struct FileReviewer<'a> {
 }
 
 impl<'a> FileReviewer<'a> {
-    pub(super) fn new(plan: &'a Plan, extract: &'a Extract) -> Self {
+    pub(super) fn new(plan: &'a Plan, study: &Study, extract: &'a Extract) -> Self {
         let columns = extract.schema().assessments().iter();
         let is_merged = |clue: &Clue| matches!(clue, Clue::SeveralBirths | Clue::SeveralSites);
         let merged = columns.filter(|column| column.evidence.iter().any(is_merged));
         let merged = merged.map(|found| (&*found.file, &*found.column.name)).collect();
-        FileReviewer { plan, extract, treatments: BTreeMap::new(), patient: None, merged }
+        let relies_on_shift = plan.relies_on_shift(study);
+        FileReviewer {
+            plan,
+            relies_on_shift,
+            extract,
+            treatments: BTreeMap::new(),
+            patient: None,
+            merged,
+        }
     }
 
     pub(super) fn add_warnings(&mut self, file: &FileReceipt, report: &mut FileReport) {
@@ -103,8 +113,8 @@ impl<'a> FileReviewer<'a> {
             let action = done.rule.map(|rule| &*self.plan.rules[rule - 1].action);
             let shifts = action.is_some_and(|action| action.method().change == Change::Shifted);
             is_unshifted |= shifts && table.link().is_none() && done.counts.changed > 0;
-            let is_common = self.plan.relies_on_shift()
-                && !self.extract.index().common_dates(column).is_empty();
+            let is_common =
+                self.relies_on_shift && !self.extract.index().common_dates(column).is_empty();
             if shifts && column.export_stamp {
                 warnings.extend((!column.is_confirmed()).then(|| export_stamp(column)));
             } else if shifts && is_common && done.counts.kept + done.counts.removed > 0 {

@@ -30,6 +30,8 @@ pub(super) struct InputTables<'a> {
     has_other_formats: bool,
     /// The latest year of birth that the plan would pool today, if it pools by the last date.
     born_by: Option<i32>,
+    /// Whether the days that many patients share must be found, since they would show the shifts.
+    relies_on_shift: bool,
     /// Whether identifiers may wait on the disk while the index is built.
     spills_identifiers: bool,
 }
@@ -46,6 +48,7 @@ impl<'a> InputTables<'a> {
             limits_size: false,
             has_other_formats,
             born_by: None,
+            relies_on_shift: false,
             spills_identifiers: false,
         }
     }
@@ -57,7 +60,8 @@ impl<'a> InputTables<'a> {
         // Other formats may have later dates of a patient, which the index does not see.
         let top = request.plan.top_age_at_last_date().filter(|_| !tables.has_other_formats);
         let born_by = top.map(|top| request.study.day().year() - top);
-        InputTables { limits_size: true, born_by, ..tables }
+        let relies_on_shift = request.plan.relies_on_shift(request.study);
+        InputTables { limits_size: true, born_by, relies_on_shift, ..tables }
     }
 
     /// For a caller that will [spill](crate::record_store::complete) the identifiers of the index.
@@ -166,7 +170,7 @@ impl<'a> InputTables<'a> {
             .with_records(plan.is_some_and(|plan| self.needs_records(schema, plan)))
             .with_implied_ages(has_ages && hides_oldest)
             .with_last_years(self.born_by.filter(|_| has_births))
-            .counting_days(plan.is_none_or(Plan::relies_on_shift))
+            .counting_days(plan.is_none() || self.relies_on_shift)
             .with_truncation(plan.and_then(Plan::truncation))
             .with_rounds(schema, plan.and_then(shift_for_rounds));
         if let Some((_, job)) = self.tables.first() {

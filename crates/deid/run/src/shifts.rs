@@ -3,11 +3,17 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::Study;
 use medveil_report::{FileReport, Warning};
 use medveil_words::words;
 
 /// `None` if no shifted date is released.
-pub(crate) fn warning(plan: &Plan, extract: &Extract, files: &[FileReport]) -> Option<Warning> {
+pub(crate) fn warning(
+    plan: &Plan,
+    study: &Study,
+    extract: &Extract,
+    files: &[FileReport],
+) -> Option<Warning> {
     let has_shifted = |file: &FileReport| {
         let mut items = file.items.iter().filter(|it| Change::of(&it.action) == Change::Shifted);
         items.any(|item| item.counts.changed > 0 && !file.is_emptied(&item.place))
@@ -28,7 +34,7 @@ pub(crate) fn warning(plan: &Plan, extract: &Extract, files: &[FileReport]) -> O
                  后续交付会缩小平移量的范围，所述风险未计入这一点"
             )
         }
-        None if plan.relies_on_shift() => words!(
+        None if plan.relies_on_shift(study) => words!(
             "dates were not truncated, which takes `truncate` and tables with a long enough \
              period. So the period narrows the shifts. The stated risk of tables covers that, but \
              not what later deliveries add",

@@ -7,9 +7,7 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::receipt::{
-    Contradiction, FileReceipt, Receipt, repeats,
-};
+use medveil_deid_core::receipt::{Contradiction, FileReceipt, Receipt, repeats};
 use medveil_deid_core::search::{Comparison, Searched};
 use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_errors::{Coded, Message, message, phrase};
@@ -576,10 +574,7 @@ fn compare_file(
 }
 
 /// Compares a file's counts and generalisation with those of the repeated run.
-fn compare_counts(
-    (then, now): (&FileReceipt, &FileReceipt),
-    result: &mut Verification,
-) {
+fn compare_counts((then, now): (&FileReceipt, &FileReceipt), result: &mut Verification) {
     let counts = if then.dropped == now.dropped && then.rules == now.rules {
         Vec::new()
     } else {

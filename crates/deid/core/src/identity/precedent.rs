@@ -28,6 +28,10 @@ pub struct Precedent {
     /// Whether a column's noise follows from its header, and not from its position.
     #[serde(skip_serializing_if = "is_false")]
     pub noise_by_header: bool,
+    /// Whether dates that would give the shifts away are removed, even if the plan does not need
+    /// that. The stated risk of the earlier releases holds only while the shifts are secret.
+    #[serde(skip_serializing_if = "is_false")]
+    pub secret_shifts: bool,
 }
 
 impl Precedent {
@@ -39,6 +43,7 @@ impl Precedent {
             plain_uids: version < 4,
             local_shifts: version < 4,
             noise_by_header: version < 5,
+            secret_shifts: version < 5,
             ..Precedent::default()
         }
     }

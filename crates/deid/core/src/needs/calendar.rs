@@ -35,16 +35,6 @@ impl Calendar {
             Calendar::Day => "day",
         }
     }
-
-    /// The most days between a true date and the released one. `None` if the plan's shift decides.
-    pub fn max_error_days(self) -> Option<u32> {
-        match self {
-            Calendar::Interval => None,
-            Calendar::Season => Some(47),
-            Calendar::Month => Some(16),
-            Calendar::Day => Some(0),
-        }
-    }
 }
 
 impl fmt::Display for Calendar {

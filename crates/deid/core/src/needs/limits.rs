@@ -156,7 +156,7 @@ fn allows(plan: &Plan, calendar: Calendar) -> bool {
         (Change::Coarser, Some("month")) => matches!(calendar, Calendar::Season | Calendar::Month),
         (Change::Shifted, _) => {
             calendar == Calendar::Interval
-                || !plan.relies_on_shift() && plan.head.release_model != ReleaseModel::Public
+                || !plan.needs_secret_shifts() && plan.head.release_model != ReleaseModel::Public
         }
         _ => false,
     }

@@ -4,15 +4,21 @@ use super::{Plan, ReleaseModel};
 use crate::action::{Action, AgeDay, Change};
 use crate::assess::Knowledge;
 use crate::kind::Kind;
+use crate::study::Study;
 
 impl Plan {
     /// Whether the stated risk holds only while the shifts are secret. Dates that would give them
     /// away are then removed. Any other plan shifts every date, and is graded as if the recipient
     /// knew the shifts.
-    pub fn relies_on_shift(&self) -> bool {
+    pub fn needs_secret_shifts(&self) -> bool {
         let has_limit = self.privacy.as_ref().is_some_and(|privacy| privacy.max_risk.is_some());
         has_limit && Knowledge::assumed_by(self) != Knowledge::Demographics
             || self.truncation().is_some()
+    }
+
+    /// Whether the shifts must stay secret, for this plan or for the study's earlier releases.
+    pub fn relies_on_shift(&self, study: &Study) -> bool {
+        self.needs_secret_shifts() || study.precedent().secret_shifts
     }
 
     /// The longest shift in days, if the plan truncates shifted dates.
@@ -40,12 +46,14 @@ impl Plan {
     }
 
     /// A pooled birth tells the true last year. Where shifts are secret, that is rounded up.
-    pub fn step_of_last_years(&self) -> u16 {
-        if self.relies_on_shift() { 5 } else { 1 }
+    pub fn step_of_last_years(&self, study: &Study) -> u16 {
+        if self.relies_on_shift(study) { 5 } else { 1 }
     }
 
     /// Whether such births become a typical year, like the labels around them.
-    pub fn averages_oldest(&self) -> bool {
-        self.top_age_at_last_date().is_some() && self.recodes_locally() && !self.relies_on_shift()
+    pub fn averages_oldest(&self, study: &Study) -> bool {
+        self.top_age_at_last_date().is_some()
+            && self.recodes_locally()
+            && !self.relies_on_shift(study)
     }
 }

@@ -454,16 +454,6 @@ impl Plan {
         top(Kind::EventDate).and(top(Kind::Age))
     }
 
-    /// The rules for named columns that match none of these columns, by index.
-    pub fn unused_column_rules(&self, columns: &[String]) -> Vec<usize> {
-        let unused = |rule: &Rule| {
-            matches!(rule.matcher, Match::Column(_))
-                && rule.need().is_none()
-                && !columns.iter().any(|name| rule.matcher.matches_column(name, None))
-        };
-        (0..self.rules.len()).filter(|i| unused(&self.rules[*i])).collect()
-    }
-
     /// The rules that matched nothing in a run, by index. Only rules for formats in the run count.
     /// `columns` has the columns of all tables. The others have one entry for each rule, which is
     /// true if the rule decided about something: `elements` for FHIR, `fields` for HL7 v2 messages,
@@ -586,7 +576,12 @@ mod tests {
             Plan::from_toml(&[head, &rule("age"), &rule("gluccose"), &rule("lab_*")].concat())
                 .unwrap();
         assert_eq!(
-            plan.unused_column_rules(&["age".into(), "glucose".into(), "lab_1".into()]),
+            plan.idle_rules(
+                &["age", "glucose", "lab_1"].map(|name| (name.into(), None)),
+                None,
+                None,
+                None
+            ),
             [1]
         );
     }

@@ -102,7 +102,8 @@ mod tests {
     #[test]
     fn an_old_receipt_implies_what_its_rules_derived() {
         let precedent = |plan| made_by("medveil 0.4.0", plan).precedent();
-        let noise = Precedent { noise_by_header: true, ..Precedent::default() };
+        let noise =
+            Precedent { noise_by_header: true, secret_shifts: true, ..Precedent::default() };
         let uids = Precedent { plain_uids: true, ..noise };
         let keys = Precedent { plain_keys: true, ..uids };
         assert_eq!(precedent("hipaa-safe-harbor@2"), Precedent { unlinked: true, ..keys });

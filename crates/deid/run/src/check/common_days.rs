@@ -27,7 +27,7 @@ impl<'a> Inspection<'a> {
         let (plan, column) = (self.plan, self.column(place));
         let rule = plan.rule_in_table(&self.tables[place.0].file, &column.name, column.kind);
         rule.is_none_or(|rule| plan.rules[rule].action.method().change != Change::Shifted)
-            || plan.relies_on_shift()
+            || plan.relies_on_shift(self.study)
     }
 
     pub(super) fn common_days(&self) -> CommonDays {

@@ -17,6 +17,7 @@ use medveil_deid_core::kind::Text;
 use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
+use medveil_deid_core::study::Study;
 use medveil_report::{FileReport, LocalRecoding, changed_analyses};
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Schema, Table, ValueType};
@@ -37,9 +38,9 @@ pub(super) const BANDS: &str = "data-dictionary.json";
 pub(super) struct DataDictionary<'a>([LanguageEdition<'a>; 2]);
 
 impl<'a> DataDictionary<'a> {
-    pub(super) fn new(plan: &'a Plan, schema: &'a Schema, first: Language) -> Self {
+    pub(super) fn new(plan: &'a Plan, study: &Study, schema: &'a Schema, first: Language) -> Self {
         let second = if first == Language::En { Language::Zh } else { Language::En };
-        Self([first, second].map(|language| LanguageEdition::new(plan, schema, language)))
+        Self([first, second].map(|language| LanguageEdition::new(plan, study, schema, language)))
     }
 
     pub(super) fn add(
@@ -92,16 +93,24 @@ struct LanguageEdition<'a> {
     /// The files of each text.
     sections: BTreeMap<String, Vec<String>>,
     is_recoded: bool,
+    averages_oldest: bool,
 }
 
 impl<'a> LanguageEdition<'a> {
-    fn new(plan: &'a Plan, schema: &'a Schema, language: Language) -> Self {
+    fn new(plan: &'a Plan, study: &Study, schema: &'a Schema, language: Language) -> Self {
         let mut parents = BTreeMap::new();
         for table in schema.tables().iter().rev() {
             let primaries = table.columns.iter().filter(|column| column.primary);
             parents.extend(primaries.map(|column| (&column.key, table.qualify(&column.name))));
         }
-        Self { plan, language, parents, sections: BTreeMap::new(), is_recoded: false }
+        Self {
+            plan,
+            language,
+            parents,
+            sections: BTreeMap::new(),
+            is_recoded: false,
+            averages_oldest: plan.averages_oldest(study),
+        }
     }
 
     fn add(&mut self, table: &Table, file: &FileReceipt, changes: &[ChangeNote]) {
@@ -153,7 +162,7 @@ impl<'a> LanguageEdition<'a> {
             );
             let _ = writeln!(out, "{}", line.in_language(self.language));
         }
-        if self.plan.averages_oldest() {
+        if self.averages_oldest {
             out.push_str(OLDEST.in_language(self.language));
         }
         if is_draft {

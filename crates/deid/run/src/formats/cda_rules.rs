@@ -84,7 +84,7 @@ impl CdaRules {
             is_recoded: false,
             unmatched: request.plan.head.unmatched,
             invalid: request.plan.head.invalid,
-            relies_on_shift: request.plan.relies_on_shift(),
+            relies_on_shift: request.plan.relies_on_shift(request.study),
             removes_export_stamps: request.plan.common_shift().is_some(),
             list: request.study.known().cloned(),
             extract: request.study.extract().cloned(),

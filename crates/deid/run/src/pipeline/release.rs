@@ -84,8 +84,9 @@ impl<'a> Release<'a> {
     pub(super) fn write(recoding: Recoding<'a>, folder: &'a Path) -> Result<Self, DatasetError> {
         let schema = recoding.bound.schema;
         let (request, model) = (&schema.request(), schema.extract.schema());
-        let mut review = FileReviewer::new(request.plan, &schema.extract);
-        let mut dictionary = DataDictionary::new(request.plan, model, request.language);
+        let mut review = FileReviewer::new(request.plan, request.study, &schema.extract);
+        let mut dictionary =
+            DataDictionary::new(request.plan, request.study, model, request.language);
         let mut listing = FileListing::new(schema.sources.files.len());
         if recoding.unrehearsed_target.is_none() {
             let stored = schema.sources.files.iter().flat_map(|source| &source.stored);
@@ -377,9 +378,9 @@ fn add_run_warnings(
     revealing_notes: Option<RevealingNotes>,
     reports: &mut [FileReport],
 ) {
-    let plan = schema.request().plan;
+    let Request { plan, study, .. } = schema.request();
     let needs = notices::warnings(plan, &schema.extract, schema.sources, reports);
-    let shifts = crate::shifts::warning(plan, &schema.extract, reports);
+    let shifts = crate::shifts::warning(plan, study, &schema.extract, reports);
     if let Some(first) = reports.first_mut() {
         first.warnings.extend(revealing_notes.map(RevealingNotes::warning));
         first.warnings.extend(needs.into_iter().chain(shifts));

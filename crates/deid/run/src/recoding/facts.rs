@@ -41,7 +41,7 @@ impl Preparation {
         let found = match kind {
             Kind::BirthDate => {
                 let by_last_date = sees_all_dates && plan.top_age_at_last_date().is_some();
-                let step = by_last_date.then(|| plan.step_of_last_years().into());
+                let step = by_last_date.then(|| plan.step_of_last_years(request.study).into());
                 let year = request.study.day().year();
                 plan.top_of_recoded_births().map(|top| Preparation::Birth { top, year, step })
             }

@@ -62,7 +62,10 @@ mod tests {
     #[test]
     fn a_study_of_the_oldest_rules_keeps_its_plain_keys_and_unlinked_numbers() {
         let precedent = migrated(&[plan(2, Some(false))]).precedent;
-        assert_eq!(precedent, Precedent { unlinked: true, local_shifts: false, ..Precedent::implied_by_rules(2) });
+        assert_eq!(
+            precedent,
+            Precedent { unlinked: true, local_shifts: false, ..Precedent::implied_by_rules(2) }
+        );
         assert!(precedent.plain_keys && !migrated(&[plan(2, Some(true))]).precedent.unlinked);
     }
 

@@ -82,10 +82,7 @@ pub(super) fn warnings(
         ));
     }
     let lost = &entry.delivery.removed_columns;
-    if is_named(request)
-        && counts.patients > 0
-        && !lost.is_empty()
-    {
+    if is_named(request) && counts.patients > 0 && !lost.is_empty() {
         let names = Message::from(crate::source_dictionary::list(lost, 6));
         all.push(phrase!(
             "the last delivery had {names}, but this one does not; if that is not intended, \

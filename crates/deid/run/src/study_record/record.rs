@@ -84,11 +84,8 @@ impl StoredRecord {
     pub(super) fn add_earlier(&mut self, earlier: &[ReleaseChoices]) {
         let has_unknown = earlier.iter().any(|choices| !self.releases.contains(&choices.release));
         if let Some(last) = earlier.last().filter(|_| has_unknown) {
-            self.precedent = Precedent {
-                formats: None,
-                record_numbers_apart: false,
-                ..last.precedent
-            };
+            self.precedent =
+                Precedent { formats: None, record_numbers_apart: false, ..last.precedent };
         }
         for (at, choices) in earlier.iter().enumerate() {
             if self.releases.contains(&choices.release) {
@@ -169,8 +166,7 @@ impl StoredRecord {
 
     fn add_plan(&mut self, plan: &UsedPlan) {
         let is_same = |old: &&mut UsedPlan| {
-            (&old.name, old.version, old.suite)
-                == (&plan.name, plan.version, plan.suite)
+            (&old.name, old.version, old.suite) == (&plan.name, plan.version, plan.suite)
                 && old.links_numbers.zip(plan.links_numbers).is_none_or(|(old, new)| old == new)
                 && !conflict(&old.pseudonyms, &plan.pseudonyms)
                 && !conflict(&old.shifts, &plan.shifts)

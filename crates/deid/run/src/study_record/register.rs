@@ -57,7 +57,8 @@ impl StartingState {
         let opened: Option<Register> = sealed.open(request.study);
         let is_intact = opened.is_some();
         let mut register = opened.unwrap_or_default();
-        let (imported, highest) = import(&mut register, releases, start.terms.exports, request, job);
+        let (imported, highest) =
+            import(&mut register, releases, start.terms.exports, request, job);
         start.has_risk = !register.memory.is_empty();
         let has_labels = register.is_binding();
         if !has_labels && id.is_some_and(|id| id.has_labels) {

@@ -277,7 +277,9 @@ impl<'a> RecordFollower<'a> {
         let matches = TableMatches::new(self.record, tables).tables;
         let has_code_lists = tables.iter().any(|table| table.reference);
         for (table, found) in tables.iter_mut().zip(matches) {
-            let Some(found) = found.filter(|found| found.is_certain && !table.reference) else { continue };
+            let Some(found) = found.filter(|found| found.is_certain && !table.reference) else {
+                continue;
+            };
             let entry = declared.table(&table.file);
             for (at, old) in found.columns.into_iter().enumerate() {
                 let column = &table.columns[at];

@@ -44,7 +44,8 @@ impl StudyRecord {
         let latest = StudyRecord::open(request).ok().flatten();
         if let Some(latest) = latest.filter(|latest| latest.record != self.record) {
             if can_repeat {
-                *self = StudyRecord { turn: self.turn.take(), adopted: self.adopted.take(), ..latest };
+                *self =
+                    StudyRecord { turn: self.turn.take(), adopted: self.adopted.take(), ..latest };
                 withhold::clear(stage.path())?;
                 let sources = prepare::for_run(request, job)?;
                 outcome = self.deliver(request, (sources, true), stage.path(), job)?;
@@ -102,8 +103,13 @@ impl StudyRecord {
         job: &Job<'_>,
     ) -> Result<RunOutcome, DatasetError> {
         let releases = [request.earlier, self.adopted.as_slice()].concat();
-        self.start =
-            StartingState::new((&self.record, self.file.as_ref()), &releases, replaces, request, job)?;
+        self.start = StartingState::new(
+            (&self.record, self.file.as_ref()),
+            &releases,
+            replaces,
+            request,
+            job,
+        )?;
         self.start.input_bytes = input_bytes(&sources);
         let study = request.study.clone().following(self.record.precedent(request, &sources.files));
         let study = study.with_register(Some(self.start.register.clone()));

@@ -111,8 +111,7 @@ impl Turnover {
 
 /// Whether the export has all of the study's patients. A custodian selects them itself.
 pub(super) fn is_complete(request: &Request<'_>) -> bool {
-    request.is_partial()
-        || request.study.delivery_terms().exports == Some(Exports::Complete)
+    request.is_partial() || request.study.delivery_terms().exports == Some(Exports::Complete)
 }
 
 /// A number as it is written, and then with other leading zeros, which spreadsheets lose.

@@ -189,23 +189,39 @@ fn exits(header: &str, alive: u32) -> [Input; 1] {
 
 #[test]
 fn a_closing_day_stays_removed_in_a_release_with_few_patients_on_it() {
-let hospital = Hospital::hiding_shifts();
-        let removed = |release: &str, files: &[Input], options: RunOptions| {
-            hospital.try_release(release, files, hospital.1(), options).unwrap();
-            hospital.prove(release);
-            let rows = hospital.rows(&format!("{release}/exits.csv"), &[0, 3]);
-            rows.iter().filter(|row| row[1].is_empty()).count()
-        };
-        let later = exits("EXIT_DATE", 2);
-        assert_eq!(removed("first", &exits("exit_date", 8), hospital.options()), 8);
-        assert_eq!(removed("second", &later, hospital.options()), 2);
-        assert_eq!(removed("renamed", &exits("last_date", 1), hospital.options()), 1);
-        for file in [hospital.record(), hospital.path("second/receipt.json")] {
-            assert!(!fs::read_to_string(file).unwrap().contains("2024-12-31"));
-        }
-        hospital.forget();
-        assert_eq!(removed("alone", &later, hospital.options()), 0);
-        assert_eq!(removed("rebuilt", &later, hospital.after("first")), 2);
+    let hospital = Hospital::hiding_shifts();
+    let removed = |release: &str, files: &[Input], options: RunOptions| {
+        hospital.try_release(release, files, hospital.1(), options).unwrap();
+        hospital.prove(release);
+        let rows = hospital.rows(&format!("{release}/exits.csv"), &[0, 3]);
+        rows.iter().filter(|row| row[1].is_empty()).count()
+    };
+    let later = exits("EXIT_DATE", 2);
+    assert_eq!(removed("first", &exits("exit_date", 8), hospital.options()), 8);
+    assert_eq!(removed("second", &later, hospital.options()), 2);
+    assert_eq!(removed("renamed", &exits("last_date", 1), hospital.options()), 1);
+    for file in [hospital.record(), hospital.path("second/receipt.json")] {
+        assert!(!fs::read_to_string(file).unwrap().contains("2024-12-31"));
+    }
+    hospital.forget();
+    assert_eq!(removed("alone", &later, hospital.options()), 0);
+    assert_eq!(removed("rebuilt", &later, hospital.after("first")), 2);
+}
+
+#[test]
+fn a_study_whose_shifts_were_secret_never_shifts_a_closing_day() {
+    let (hospital, cancelled) = (Hospital::new(), AtomicBool::new(false));
+    let inputs = hospital.write("exits", &exits("exit_date", 8));
+    let removed = [false, true].map(|secret_shifts| {
+        let precedent = Precedent { secret_shifts, ..Precedent::default() };
+        let study = runs::study(&plan(PLAN), "heart").following(precedent);
+        let (out, job) = (hospital.path(&secret_shifts.to_string()), runs::job(&cancelled));
+        runs::release_for(&plan(PLAN), &study, [1; 32], &inputs, &out, &job);
+        runs::prove(&inputs, &out, &job);
+        let rows = hospital.rows(&format!("{secret_shifts}/exits.csv"), &[0, 3]);
+        rows.iter().filter(|row| row[1].is_empty()).count()
+    });
+    assert_eq!(removed, [0, 8]);
 }
 
 #[test]
@@ -564,4 +580,3 @@ fn records_beside_a_key_among_the_data_are_no_input() {
     };
     assert_eq!(release(), release());
 }
-

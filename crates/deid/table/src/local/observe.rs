@@ -561,8 +561,8 @@ impl BlockObserver<'_> {
         for column in &mut columns {
             let may_be_pooled = column.kind() == Some(Kind::BirthDate)
                 && binding.columns[column.at].change() == Change::Coarser;
-            let excess =
-                may_be_pooled.then(|| MEAN_EXCESS * i32::from(terms.plan.averages_oldest()));
+            let excess = may_be_pooled
+                .then(|| MEAN_EXCESS * i32::from(terms.plan.averages_oldest(terms.study)));
             let (raw, new) = (&rows.columns[column.at], done.columns[column.at].as_ref());
             // By raw value: its last result, and the code of that. Most values have only one.
             let mut known = vec![None; raw.value_count()];

@@ -99,9 +99,9 @@ impl TableModel {
             top_age: plan.top_implied_age(),
             year: study.day().year(),
             pools_by_last_date: plan.top_age_at_last_date().is_some(),
-            step_of_last_years: plan.step_of_last_years(),
-            averages_oldest: plan.averages_oldest(),
-            relies_on_shift: plan.relies_on_shift(),
+            step_of_last_years: plan.step_of_last_years(study),
+            averages_oldest: plan.averages_oldest(study),
+            relies_on_shift: plan.relies_on_shift(study),
         }))
     }
 

@@ -93,7 +93,11 @@ fn assert_pinned(name: &str, generate: impl Fn(&Path)) {
     }
     let pinned = fs::read_to_string(&path).unwrap();
     let changed: Vec<&str> = found.lines().filter(|line| !pinned.contains(line)).collect();
-    assert!(changed.is_empty(), "raise `ENGINE`; the results have changed to:\n{}", changed.join("\n"));
+    assert!(
+        changed.is_empty(),
+        "raise `ENGINE`; the results have changed to:\n{}",
+        changed.join("\n")
+    );
     assert_eq!(found, pinned);
 }
 
