@@ -144,7 +144,8 @@ pub struct Api {
     /// operator token do, and others sign in. New folders say `false`; older ones say nothing and
     /// stay open, so that their clients keep working.
     pub open: bool,
-    /// Whether local requests may read everything without the operator token.
+    /// Whether local requests may read everything without the operator token. By default they
+    /// may not.
     pub trust_loopback: Option<bool>,
     /// The identity provider with which staff sign in.
     pub(crate) oidc: Option<OidcSettings>,
@@ -575,7 +576,9 @@ mod tests {
             Some("hospital-1-shards")
         );
         assert_eq!(Custody { store: None, ..explicit.custody }, Custody::default());
+        assert_eq!(explicit.api.trust_loopback, Some(false));
         let defaults = Settings {
+            api: Api { trust_loopback: None, ..explicit.api },
             peers: BTreeMap::new(),
             followers: BTreeMap::new(),
             retention: Retained::default(),
