@@ -21,7 +21,7 @@ make_releases() {
 
   medveil synth --patients 4 --seed 2 --formats fhir,hl7v2,dicom --out clinical
   medveil deid clinical --plan hipaa-safe-harbor --key hospital.key --out formats
-  medveil deid extract/visits.csv --plan gbt-37964-controlled@4 --key hospital.key --out national
+  medveil deid extract/visits.csv --plan gbt-37964-controlled --key hospital.key --out national
 
   # These results depend on the last bits of logarithms and powers.
   local table=(visits.csv --quasi-identifiers 'sex,age,district_code' --json)

@@ -67,15 +67,13 @@ test_secrets_are_private_in_a_public_folder() {
 }
 
 test_reserved_names_are_read_and_released() {
-  local plan
+  local plan=hipaa-limited-data-set
   mkdir in/prn
   cp in/labs.csv in/nul.csv
   cp in/labs.csv in/prn/aux.csv
-  for plan in hipaa-limited-data-set{,@4}; do
-    "$windows" deid in --plan "$plan" --study "$plan" --key hospital.key --out "$plan"
-    both_verify "$plan" in
-  done
-  [[ -s hipaa-limited-data-set/prn_/aux_.csv && -s hipaa-limited-data-set@4/nul.csv ]]
+  "$windows" deid in --plan "$plan" --study "$plan" --key hospital.key --out "$plan"
+  both_verify "$plan" in
+  [[ -s $plan/prn_/aux_.csv ]]
   fails_with 'Windows reserves' key new --out nul.key
   fails_with 'Windows reserves' "${deid[@]}" in --out CON
 }

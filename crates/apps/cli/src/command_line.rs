@@ -9,13 +9,15 @@ mod tests;
 
 use clap::{Parser, Subcommand};
 use medveil_commands::ThisBuild;
-use medveil_commands::console::{Console, Lang};
-use medveil_commands::failure::Failure;
 #[cfg(feature = "node")]
-use medveil_commands::{command, database};
+use medveil_commands::command;
 use medveil_demo::bench::args::BenchArgs;
 use medveil_steward::command_line as steward;
+use medveil_steward::console::{Console, Lang};
+#[cfg(feature = "node")]
+use medveil_steward::database;
 use medveil_steward::extension::Extension;
+use medveil_steward::failure::Failure;
 use medveil_steward::help::ChineseHelp;
 use medveil_steward::program::Program;
 
@@ -117,7 +119,8 @@ impl Program for Cli {
             Command::Omop(command) => command::omop::run(&command, console),
             #[cfg(feature = "node")]
             Command::Outbreaks(mut args) => {
-                database::read_each(&mut args.inputs, &args.database, &args.run, console)?;
+                let inputs = &mut args.inputs;
+                database::read_each::<ThisBuild>(inputs, &args.database, &args.run, console)?;
                 command::outbreaks::run(&args, console)
             }
             #[cfg(feature = "node")]

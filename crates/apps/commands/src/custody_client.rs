@@ -3,10 +3,10 @@
 use medveil_client::Submitter;
 use medveil_ledger::Action;
 use medveil_node::custody::CustodyClientError;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::Value;
 
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::Signer;
 

@@ -1,4 +1,4 @@
-//! The commands that `medveil` adds to those of `medveil-steward`, which it re-exports.
+//! The commands that `medveil` adds to those of `medveil-steward`.
 //!
 //! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
@@ -7,12 +7,14 @@
 //! | module | subject |
 //! |---|---|
 //! | `command` | the commands, one file each |
-//! | `steward` | the modules of `medveil-steward`, extended for a consortium |
+//! | `args` | the arguments that `medveil` adds to the steward's commands |
 //! | `node_args`, `node_failure` | the options that name a node; its errors as failures |
 //! | `logging` | the log of a node |
 //! | `pacs` | a PACS among the inputs |
 //! | `signer`, `custody_client` | `medveil-client` with a command's options and messages |
 
+pub mod args;
+#[cfg(feature = "consortium")]
 pub mod command;
 #[cfg(feature = "consortium")]
 pub mod custody_client;
@@ -28,9 +30,9 @@ pub mod node_failure;
 mod pacs;
 #[cfg(feature = "consortium")]
 pub mod signer;
-mod steward;
 
-pub use medveil_steward::signals;
-pub use medveil_steward::{console, failure, resources};
-pub use steward::ThisBuild;
-pub use steward::{args, database};
+#[cfg(not(feature = "consortium"))]
+pub use medveil_steward::extension::Standalone as ThisBuild;
+
+#[cfg(feature = "consortium")]
+pub use crate::command::extension::Connected as ThisBuild;

@@ -3,9 +3,8 @@
 use std::io::IsTerminal as _;
 
 use medveil_node::config::{Log, LogFormat};
+use medveil_steward::failure::Failure;
 use tracing_subscriber::EnvFilter;
-
-use crate::failure::Failure;
 
 /// Starts logging; call it once in a process. Panics are logged too.
 ///

@@ -5,8 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use medveil_client::{Client, Identity, Key};
 use medveil_ledger::AccountId;
-
-use crate::failure::Failure;
+use medveil_steward::failure::Failure;
 
 /// The node that is used if none is named.
 const DEFAULT_NODE: &str = "http://127.0.0.1:8080";

@@ -4,10 +4,10 @@
 use medveil_client::{ClientError, Problem, RuleRefusal, SignerError};
 use medveil_ledger::refusal::CATALOGUE;
 use medveil_node::Refusal;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
-use crate::console::Console;
 use crate::fact_text::with_dates;
-use crate::failure::Failure;
 
 /// A refusal of a node or its folder in the user's language, with its name.
 pub fn refused(refusal: &Refusal, console: &Console) -> Failure {
@@ -161,7 +161,7 @@ pub fn problem_text(problem: &Problem, console: &Console) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::console::Lang;
+    use medveil_steward::console::Lang;
 
     fn failure(status: u16, lang: Lang) -> Failure {
         let problem = Problem {

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use medveil_dicomweb::{Address, AddressError, Pacs, PacsError};
 use medveil_errors::{Coded, message};
 use medveil_run::Stage;
-
-use crate::args::{DatabaseArgs, RunArgs};
-use crate::console::{Console, interruptible};
-use crate::failure::Failure;
+use medveil_steward::args::{DatabaseArgs, RunArgs};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 
 /// Refuses an argument with the password of a PACS in it: a message might repeat it.
 ///

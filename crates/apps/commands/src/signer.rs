@@ -10,12 +10,12 @@ use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::{AccountId, Action, ChainId, Digest, Genesis};
 use medveil_node::AccountKey;
 use medveil_protocol::{Included, Record, Refused, TransactionState, Waiting, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use crate::command::consortium::evidence::genesis;
 use crate::command::consortium::output::{decode, get};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::{IntoFailure as _, unusable};
 

@@ -62,7 +62,6 @@ use medveil_desk::plan;
 use medveil_web::assets;
 
 pub use assets::POLICY;
-pub use medveil_desk as desk;
 pub use node::{Answer, Ask, Node, Problem};
 
 /// The node behind the pages.

@@ -14,8 +14,8 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use medveil_client::{Client, ClientError, Seen};
-use medveil_commands::failure::Failure;
 use medveil_node::{Folder, Refusal};
+use medveil_steward::failure::Failure;
 
 /// The name of a node's log in its folder.
 pub const LOG: &str = "node.log";

@@ -7,8 +7,6 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use medveil_commands::command::consortium::seat_claim::CryptoSuiteArg;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_args::NodeArgs;
 use medveil_commands::node_failure::{IntoFailure as _, refused};
 use medveil_commands::signer::{SignArgs, Signer};
@@ -19,6 +17,8 @@ use medveil_node::folder::read_genesis;
 use medveil_node::{Folder, Members, clock};
 use medveil_protocol::{Block, Included, Transaction};
 use medveil_run::Stage;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_synth::{Hospital, csv, fhir};
 use medveil_words::words;
 use serde_json::{Value, json};
@@ -110,7 +110,7 @@ fn start(
     suite: Option<CryptoSuiteArg>,
     console: &Console,
 ) -> Result<(), Failure> {
-    let interrupted = medveil_commands::signals::service();
+    let interrupted = medveil_steward::signals::service();
     if study && args.patients() < MIN_PATIENTS as u64 {
         let label = console.text("--study needs at least", "--study 至少需要");
         return Err(Failure::unusable(format!("{label} --patients {MIN_PATIENTS}")));
@@ -255,7 +255,8 @@ fn prepare(
 
 /// Lets a local browser see the synthetic data without signing in, unless the user has set that.
 fn trust_loopback(folder: &Folder, console: &Console) -> Result<(), Failure> {
-    if folder.trust_loopback().map_err(|refusal| refused(&refusal, console))?.is_some() {
+    let settings = folder.settings().map_err(|refusal| refused(&refusal, console))?;
+    if settings.api.trust_loopback.is_some() {
         return Ok(());
     }
     let path = folder.settings_file();
@@ -274,7 +275,7 @@ fn name_dataset(folder: &Path, console: &Console) -> Result<(), Failure> {
     }
     let key = folder.join(DATA_KEY);
     if !key.exists() {
-        medveil_commands::command::key::write(&key, false)?;
+        medveil_steward::command::key::write(&key, false)?;
     }
     add_dictionaries(folder).map_err(Failure::unusable)?;
     let section = format!(
@@ -396,7 +397,7 @@ fn notarise(args: &DemoArgs, cluster: &Cluster, console: &Console) -> Result<Not
     let second = cluster.members[1].client()?;
     let evidence = second.get_evidence(&format!("/api/v1/transactions/{id}"));
     let evidence = evidence.map_err(|error| error.failure(console))?;
-    medveil_commands::command::write_new(&args.dir.join(EVIDENCE), &evidence, true, false)?;
+    medveil_steward::command::write_new(&args.dir.join(EVIDENCE), &evidence, true, false)?;
     Ok(Note { id: id.to_string(), height, index: index.into(), digests, latency })
 }
 
@@ -504,7 +505,7 @@ fn failed(error: &ClusterError, console: &Console) -> Failure {
 
 #[cfg(test)]
 mod tests {
-    use medveil_commands::console::Lang;
+    use medveil_steward::console::Lang;
 
     use medveil_custodian::Place;
 

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use comfy_table::{Table, presets};
-use medveil_commands::command::sample_visit::{Csv, show_visit};
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
+use medveil_steward::command::sample_visit::{Csv, show_visit};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use crate::layout::{DATA_KEY, PATIENTS};
 

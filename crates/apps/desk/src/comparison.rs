@@ -16,7 +16,7 @@ use medveil_web::Look;
 use crate::{
     Desk, Visitor,
     backend::{
-        Backend, CROSSWALK,
+        CROSSWALK,
         library::{job, spawn},
     },
     distribution::Distribution,
@@ -75,12 +75,12 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     let listing = run.pseudonyms.get_or_start(|| {
         let setup = Setup { lists_pseudonyms: true, ..run.trial(&work) };
         let progress = Arc::clone(&setup.input.progress);
-        Job::tracked(progress, pseudonyms(visitor.desk.0.backend.clone(), setup))
+        Job::tracked(progress, pseudonyms(setup))
     });
     let Some(pseudonyms) = listing.outcome(PAGE_TIMEOUT).await else {
         return Ok(visitor.wait(&work, title, &listing));
     };
-    // Earlier versions of plans cannot list their pseudonyms.
+    // Without a list of pseudonyms, the rows are shown unpaired.
     let (pseudonyms, number) = (pseudonyms.unwrap_or_default(), visitor.number("patient"));
     let excerpts = excerpts(&run, &output, (table, source), pseudonyms.get(number)).await;
     let [before, after] = excerpts.map_err(|failed| visitor.failure(failed, Some(&work)))?;
@@ -97,7 +97,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         }
         (distributions(look, table, &before, &after))
         p .next {
-            a .button href=(work.url(&format!("/plan?table={at}"))) {
+            a .button href=(work.url("/plan")) {
                 (look.say("Back to the plan", "返回方案"))
             }
         }
@@ -132,9 +132,9 @@ fn tabs(look: &Look, scan: &Scan, current: usize, url: &str) -> Markup {
 }
 
 /// Repeats the run with a crosswalk, and keeps its beginning. The file goes with the trial.
-async fn pseudonyms(backend: Backend, setup: Setup) -> Result<Pseudonyms, Failed> {
+async fn pseudonyms(setup: Setup) -> Result<Pseudonyms, Failed> {
     const MAX_BYTES: usize = 1 << 20;
-    let trial = Run::start(&backend, setup)?;
+    let trial = Run::start(setup)?;
     trial.job.finished().await?;
     let mut bytes = Vec::new();
     File::open(trial.path(CROSSWALK))?.take(MAX_BYTES as u64).read_to_end(&mut bytes)?;

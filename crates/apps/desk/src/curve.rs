@@ -11,7 +11,6 @@ use medveil_web::Look;
 
 use crate::{
     Desk, Visitor,
-    backend::Backend,
     failure::{self, FailurePage},
     figures::Totals,
     form,
@@ -66,8 +65,8 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     values.dedup();
     let runs = values.len() as u64;
     let job = run.curve.get_or_start(|| {
-        let (backend, done) = (visitor.desk.0.backend.clone(), Arc::<AtomicU64>::default());
-        Job::tracked(Arc::clone(&done), measure(backend, run.trial(&work), values, done))
+        let done = Arc::<AtomicU64>::default();
+        Job::tracked(Arc::clone(&done), measure(run.trial(&work), values, done))
     });
     let title = look.say("Risk and loss for each k", "不同 k 值下的风险与损失");
     let Some(points) = job.outcome(PAGE_TIMEOUT).await else {
@@ -106,7 +105,6 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 }
 
 async fn measure(
-    backend: Backend,
     setup: Setup,
     values: Vec<u32>,
     done: Arc<AtomicU64>,
@@ -117,7 +115,7 @@ async fn measure(
         let mut draft = (*setup.draft).clone();
         draft.k = Some(k);
         let plan = draft.plan()?.ok_or_else(Failed::stopped)?;
-        let trial = Run::start(&backend, Setup { plan, ..setup.clone() })?;
+        let trial = Run::start(Setup { plan, ..setup.clone() })?;
         let outcome = trial.job.finished().await.map(|output| Summary {
             totals: output.figures.totals(),
             lost_columns: output.figures.lost_columns.values().map(Vec::len).sum(),

@@ -9,7 +9,7 @@ use std::{
     sync::Arc,
 };
 
-use medveil_deid_core::{delivery::Exports, needs::Calendar, rules::Rules};
+use medveil_deid_core::{delivery::Exports, needs::Calendar};
 use medveil_run::NOTE_FILES;
 use medveil_schema::{Schema, header_key, table_name};
 use serde_json::Value;
@@ -108,18 +108,12 @@ impl Draft {
         !self.dictionary.tables().is_empty()
     }
 
-    /// Whether the plan's rules know a list of variables.
-    pub(crate) fn takes_list(&self) -> bool {
-        let plan = self.base.as_ref().and_then(|plan| plan.compiled().ok());
-        plan.is_some_and(|plan| Rules::of_plan(&plan).keeps_values_true)
-    }
-
     /// What dates can keep under the plan; nothing if it leaves no choice.
     pub(crate) fn calendars(&self) -> Vec<Calendar> {
         let rules = self.base.as_ref().and_then(|plan| plan.compiled().ok());
         let allowed = rules.map(|rules| rules.without_needs().calendars()).unwrap_or_default();
         let has_choice = allowed.len() > 1 && allowed.contains(&Calendar::Interval);
-        if has_choice && self.takes_list() { allowed } else { Vec::new() }
+        if has_choice { allowed } else { Vec::new() }
     }
 
     /// Whether both drafts give the columns the same meanings and pseudonyms.

@@ -2,7 +2,7 @@
 
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use medveil_errors::{Coded, message};
+use medveil_errors::message;
 use medveil_web::Look;
 use medveil_web::page::Page;
 use medveil_words::Text;
@@ -78,7 +78,7 @@ pub fn explained(look: &Look, failed: &Failed) -> Markup {
 
 /// The program's own message.
 pub(crate) fn details(look: &Look, failed: &Failed) -> Markup {
-    let message = without_folders(failed.to_message().in_language(look.language));
+    let message = without_folders(failed.message.in_language(look.language));
     match reasons(failed, &message) {
         Some(reasons) => html! { ul { @for reason in reasons { li { (reason) } } } },
         None => html! { pre .said { (message) } },
@@ -110,8 +110,8 @@ const NOT_YOURS: &str = "access.not_yours";
 
 /// The consortium's commands print the ledger's refusal code within their message.
 fn code(failed: &Failed) -> &'static str {
-    match failed.to_message().code() {
-        medveil_errors::OTHER if failed.message.contains(NOT_YOURS) => NOT_YOURS,
+    match failed.message.code() {
+        medveil_errors::OTHER if failed.message.to_string().contains(NOT_YOURS) => NOT_YOURS,
         code => code,
     }
 }
@@ -255,6 +255,8 @@ const ADVICE: &[(&str, &str, &str)] = &[
 
 #[cfg(test)]
 mod tests {
+    use medveil_errors::Coded as _;
+
     use super::*;
 
     #[test]

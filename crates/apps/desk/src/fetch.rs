@@ -12,13 +12,12 @@ use maud::{Markup, html};
 use medveil_web::Look;
 
 use super::{
-    Desk, Visitor,
-    backend::Backend,
+    Desk, Visitor, backend,
     failure::{self, FailurePage},
     files::{Item, links, list, send_all, send_one},
     job::{Job, Outcome, PAGE_TIMEOUT},
     sample::words,
-    tools::Failed,
+    tools::{Failed, Tools},
     waiting,
     work::{Folder, json},
 };
@@ -133,7 +132,7 @@ async fn begin(
     let mut key = OsString::from("--account=");
     key.push(account);
     arguments.extend([key, format!("--node={node}").into(), "--".into(), release.into()]);
-    let job = Job::start(fetch(visitor.desk.0.backend.clone(), folder.aside(), arguments));
+    let job = Job::start(fetch(Arc::clone(&visitor.desk.0.tools), folder.aside(), arguments));
     let id = visitor.desk.fetches(|all| {
         let id = all.last_key_value().map_or(1, |(last, _)| last + 1);
         all.insert(id, Arc::new(Fetch { typed, folder, job }));
@@ -143,12 +142,12 @@ async fn begin(
 }
 
 async fn fetch(
-    backend: Backend,
+    tools: Arc<dyn Tools>,
     folder: std::path::PathBuf,
     arguments: Vec<OsString>,
 ) -> Result<Fetched, Failed> {
-    let fetched = json(&backend.tools.run(&folder, arguments).await?)?;
-    let holds = backend.verify(&folder).await.is_ok_and(|checked| checked["holds"] == true);
+    let fetched = json(&tools.run(&folder, arguments).await?)?;
+    let holds = backend::verify(&folder).await.is_ok();
     Ok(Fetched { access: text(&fetched["access"]), files: list(&folder.join("release")), holds })
 }
 

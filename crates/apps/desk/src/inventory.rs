@@ -2,7 +2,6 @@
 
 use axum::response::Response;
 use maud::{Markup, html};
-use medveil_errors::recall;
 use medveil_run::{notes_on_format, notes_on_hidden};
 use medveil_web::Look;
 
@@ -47,9 +46,10 @@ pub(crate) fn other_files(look: &Look, scan: &Scan) -> Markup {
         Vec::from_iter(fields.map(|it| format!("{}{colon}{}", it.name, it.title(look))));
     fields.sort();
     fields.dedup();
-    let unreadable = scan.unreadable.iter().map(|(file, reason)| {
-        format!("{file}{colon}{}", recall(reason).in_language(look.language))
-    });
+    let unreadable = scan
+        .unreadable
+        .iter()
+        .map(|(file, reason)| format!("{file}{colon}{}", reason.in_language(look.language)));
     html! {
         (parts::notices(
             look.say("Files that follow the rules for their format", "按各自格式的规则处理的文件"),

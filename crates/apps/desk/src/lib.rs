@@ -88,7 +88,6 @@ use medveil_web::{Look, parameters};
 use tokio::net::TcpListener;
 
 use crate::site::SITE;
-use backend::Backend;
 use failure::FailurePage;
 use fetch::Fetch;
 use job::Job;
@@ -111,16 +110,11 @@ pub struct Options {
     pub account: Option<PathBuf>,
 }
 
-/// The pages, without the access check that [`serve`] adds.
-pub fn desk(tools: Arc<dyn Tools>) -> Router {
-    router(Backend { tools, in_process: false }, Options::default())
-}
-
-fn router(backend: Backend, options: Options) -> Router {
+fn router(tools: Arc<dyn Tools>, options: Options) -> Router {
     let studies = Studies::new(options.home.clone().unwrap_or_else(|| release::place("")));
     let (works, damaged_works) = studies.restore_works();
     let desk = Desk(Arc::new(State {
-        backend,
+        tools,
         options,
         studies,
         next_id: AtomicU64::new(works.keys().max().map_or(1, |last| last + 1)),
@@ -153,31 +147,14 @@ fn router(backend: Backend, options: Options) -> Router {
 }
 
 /// Serves the pages to the user of this machine until the program is told to stop, and removes all
-/// copies of files. `ready` gets the address to open. Port 0 means any free port.
+/// copies of files. `tools` registers datasets and fetches releases. `ready` gets the address to
+/// open. Port 0 means any free port.
 ///
 /// # Errors
 /// The port is in use, or the system gives no threads or random numbers.
-pub fn serve(port: u16, tools: Arc<dyn Tools>, ready: impl FnOnce(&str)) -> io::Result<()> {
-    listen(port, Backend { tools, in_process: false }, Options::default(), ready)
-}
-
-/// Like [`serve`], but the library scans, de-identifies and verifies in this process. `consortium`
-/// only registers datasets and fetches releases.
-///
-/// # Errors
-/// As [`serve`].
-pub fn serve_in_process(
+pub fn serve(
     port: u16,
-    consortium: Arc<dyn Tools>,
-    options: Options,
-    ready: impl FnOnce(&str),
-) -> io::Result<()> {
-    listen(port, Backend { tools: consortium, in_process: true }, options, ready)
-}
-
-fn listen(
-    port: u16,
-    backend: Backend,
+    tools: Arc<dyn Tools>,
     options: Options,
     ready: impl FnOnce(&str),
 ) -> io::Result<()> {
@@ -187,7 +164,7 @@ fn listen(
         let guard = guard::Guard::new(listener.local_addr()?.port()).map_err(io::Error::other)?;
         let guard = Arc::new(guard);
         let router =
-            router(backend, options).layer(from_fn_with_state(Arc::clone(&guard), guard::check));
+            router(tools, options).layer(from_fn_with_state(Arc::clone(&guard), guard::check));
         ready(&guard.address());
         // Pages that are still open must not keep the program from ending.
         tokio::select! {
@@ -223,7 +200,7 @@ async fn stop() {
 struct Desk(Arc<State>);
 
 struct State {
-    backend: Backend,
+    tools: Arc<dyn Tools>,
     options: Options,
     studies: Studies,
     /// Ids are never reused, so that an old tab cannot edit other files.
@@ -294,7 +271,7 @@ impl Visitor {
     }
 
     async fn scan(&self, work: &Work) -> Result<Arc<Scan>, FailurePage> {
-        let job = work.scan(&self.desk.0.backend);
+        let job = work.scan();
         job.finished().await.map_err(|failed| self.failure(failed, Some(work)))
     }
 
@@ -303,7 +280,7 @@ impl Visitor {
             let scan = self.scan(work).await?;
             work.edit(None, true, |draft| draft.fit_edits(&scan));
         }
-        let run = work.run(&self.desk.0.backend, self.language);
+        let run = work.run(self.language);
         run.map_err(|failed| self.failure(failed, Some(work)))
     }
 
@@ -425,18 +402,18 @@ mod tests {
 
     impl Tools for Broken {
         fn run(&self, _: &Path, _: Vec<OsString>) -> tools::Running {
-            Box::pin(async { Err(Failed::new("v.csv: row 2: <script>alert(1)</script>")) })
+            Box::pin(async { Err(Failed::new("no consortium")) })
         }
     }
 
     /// Starts the pages, and gives the address that is printed.
-    fn start(in_process: bool) -> String {
+    fn start() -> String {
         let (tell, told) = mpsc::channel();
         let ready = move |address: &str| tell.send(address.to_owned()).unwrap();
         std::thread::spawn(move || {
             let home = tempfile::tempdir().unwrap().path().to_owned();
             let options = Options { home: Some(home), ..Options::default() };
-            listen(0, Backend { tools: Arc::new(Broken), in_process }, options, ready)
+            serve(0, Arc::new(Broken), options, ready)
         });
         told.recv().unwrap()
     }
@@ -465,7 +442,7 @@ mod tests {
 
     #[test]
     fn access_needs_the_printed_address() {
-        let address = start(false);
+        let address = start();
         let (site, _) = address.split_once("/enter/").unwrap();
         assert_eq!(ask(site, &[], None).0, 403);
         assert_eq!(ask(&format!("{site}/enter/guess"), &[], None).0, 403);
@@ -485,7 +462,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("visits.csv");
         std::fs::write(&file, "").unwrap();
-        let address = start(true);
+        let address = start();
         let (site, _) = address.split_once("/enter/").unwrap();
         let cookie = ask(&address, &[], None).1;
         let headers = [("cookie", cookie.as_str()), ("origin", site)];
@@ -501,13 +478,8 @@ mod tests {
 
     #[test]
     fn what_the_program_says_stays_text() {
-        let address = start(false);
-        let (site, _) = address.split_once("/enter/").unwrap();
-        let cookie = ask(&address, &[], None).1;
-        let headers = [("cookie", cookie.as_str()), ("origin", site)];
-        ask(&format!("{site}/folder"), &headers, Some("/dev/null"));
-        let (status, _, page) = ask(&format!("{site}/data/1"), &headers, None);
-        assert_eq!(status, 422);
+        let failed = Failed::new("v.csv: row 2: <script>alert(1)</script>");
+        let page = failure::explained(&Look::default(), &failed).into_string();
         assert!(page.contains("&lt;script&gt;") && !page.contains("<script>alert"), "{page}");
     }
 }

@@ -39,7 +39,7 @@ struct Purpose {
 
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
-    let scan = match visitor.when_read(&work, &work.scan(&visitor.desk.0.backend)).await {
+    let scan = match visitor.when_read(&work, &work.scan()).await {
         Ok(scan) => scan,
         Err(page) => return Ok(*page),
     };
@@ -217,7 +217,7 @@ async fn upload(
         }
         let (folder, text) = (Folder::new()?, fields.find("text").unwrap_or_default());
         tokio::fs::write(folder.aside().join("plan.toml"), text).await?;
-        visitor.desk.0.backend.check_plan(&folder.aside()).await?;
+        crate::backend::check_plan(&folder.aside()).await?;
         Plan::read(text)
     }
     .await;

@@ -243,7 +243,7 @@ async fn create(
     });
     match visitor.run(&work).await? {
         Some(run) if confirmed.as_ref() == Some(&*run.draft) => {
-            run.approve(&visitor.desk.0.backend, &visitor.desk.0.studies)
+            run.approve(&visitor.desk.0.studies)
         }
         _ => return Ok(work.redirect("/release?changed=1")),
     }

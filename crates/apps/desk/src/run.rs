@@ -15,7 +15,7 @@ use medveil_errors::phrase;
 use medveil_words::Language;
 
 use crate::{
-    backend::{Backend, Deid, Input, SETTINGS, TRIAL_CHOICES, library},
+    backend::{self, Deid, Input, SETTINGS, TRIAL_CHOICES, library},
     comparison::Pseudonyms,
     curve::Point,
     draft::Draft,
@@ -80,7 +80,7 @@ pub(crate) struct Setup {
 }
 
 impl Run {
-    pub(crate) fn start(backend: &Backend, setup: Setup) -> Result<Self, Failed> {
+    pub(crate) fn start(setup: Setup) -> Result<Self, Failed> {
         let Setup { revision, draft, plan, input, stamp, language, previous, lists_pseudonyms } =
             setup;
         let folder = Folder::new()?;
@@ -101,13 +101,11 @@ impl Run {
         deid.write_setting(Deid::PLAN, &plan.text())?;
         deid.write_setting(Deid::KNOWN, &draft.known_list())?;
         deid.write_setting(Deid::WITHDRAWN, &draft.withdrawn)?;
-        // A plan without `infer` refuses a dictionary, rather than ignore decisions on columns.
-        let mut columns = draft.dictionary.tables().iter().flat_map(|table| &table.columns);
-        if draft.has_dictionary() && (plan.infers_schema() || columns.any(|it| it.is_confirmed())) {
+        if draft.has_dictionary() {
             deid.write_setting(Deid::SCHEMA, &draft.dictionary.to_toml())?;
         }
         let (progress, unmet) = (Arc::clone(&input.progress), Arc::clone(&deid.unmet));
-        let task = execute(backend.clone(), input, deid, draft.images.clone(), scope.clone());
+        let task = execute(input, deid, draft.images.clone(), scope.clone());
         let (job, release) = (Arc::new(Job::tracked(progress, task)), OnceLock::new());
         let (curve, pseudonyms) = (OnDemand::new(), OnDemand::new());
         Ok(Self {
@@ -142,15 +140,15 @@ impl Run {
     }
 
     /// Verifies the finished output and records the delivery, whether or not a page is open.
-    pub(crate) fn approve(&self, backend: &Backend, studies: &Studies) {
+    pub(crate) fn approve(&self, studies: &Studies) {
         let (studies, draft) = (studies.clone(), Arc::clone(&self.draft));
-        let (backend, job, folder) = (backend.clone(), Arc::clone(&self.job), self.folder.clone());
+        let (job, folder) = (Arc::clone(&self.job), self.folder.clone());
         let (key, choices) = (folder.aside().join(&self.scope.key), self.path(TRIAL_CHOICES));
         self.release.get_or_init(|| {
             Job::start(async move {
                 let is_draft = job.finished().await?.figures.is_draft();
                 let written = folder.aside();
-                backend.verify(&folder.aside()).await?;
+                backend::verify(&folder.aside()).await?;
                 library::spawn(move |_| {
                     let number = medveil_run::trial_delivery(&key, &choices).map(|it| it.number);
                     let cover = Cover { number, time: archive::now(), draft: is_draft };
@@ -183,18 +181,17 @@ impl Run {
 /// Image ids depend on the key and the study. If those changed after a review, the decided images
 /// turn up as undecided: they are recognised by name and pixels, and the run is repeated.
 async fn execute(
-    backend: Backend,
     input: Input,
     deid: Deid,
     mut choices: BTreeMap<String, ImageChoice>,
     scope: IdScope,
 ) -> Result<Output, Failed> {
-    backend.ensure_key(&deid.folder.aside(), &deid.key).await?;
+    backend::ensure_key(&deid.folder.aside(), &deid.key)?;
     loop {
         let current = choices.values().filter(|choice| choice.scope == scope);
         let lines: Vec<String> = current.map(ImageChoice::line).collect();
         deid.write_setting(Deid::IMAGES, &lines.concat())?;
-        let output = backend.deidentify(input.clone(), deid.clone()).await?;
+        let output = backend::deidentify(input.clone(), deid.clone()).await?;
         if lines.len() == choices.len() {
             return library::spawn(move |_| {
                 Ok(Output { differences: Differences::read(&deid), ..output })

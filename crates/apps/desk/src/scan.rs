@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_errors::Message;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_run::{
     Source,
     formats::{Format, Structure},
 };
 use medveil_schema::{Schema, table_name};
-use serde::Deserialize as _;
 use serde_json::Value;
 
 use crate::{
@@ -21,7 +21,7 @@ pub(crate) struct Scan {
     pub(crate) tables: Vec<Table>,
     pub(crate) skipped: Vec<String>,
     /// File names with the reasons.
-    pub(crate) unreadable: BTreeMap<String, String>,
+    pub(crate) unreadable: BTreeMap<String, Message>,
     /// The unpacked content, in the order of `tables`.
     pub(crate) sources: Vec<Source>,
     /// The traits that a trial has read, for the next one.
@@ -38,14 +38,13 @@ pub(crate) struct Table {
 }
 
 impl Scan {
-    /// Reads the output of `scan --json`.
-    pub(crate) fn from_json(scan: &Value) -> Self {
-        let schema = Schema::new(Vec::deserialize(&scan["schema"]).unwrap_or_default());
+    /// `files` is as in the output of `scan --json`.
+    pub(crate) fn new(files: &Value, schema: &Schema) -> Self {
         let mut kinds: BTreeMap<&str, BTreeSet<Option<Kind>>> = BTreeMap::new();
         for column in schema.tables().iter().flat_map(|table| &table.columns) {
             kinds.entry(&column.name).or_default().insert(column.kind);
         }
-        let table = |(number, file): (usize, &Value)| {
+        let table = |file: &Value| {
             let path = parts::text(&file["path"]);
             let model = schema.table(&path);
             let column = |(at, column): (usize, &Value)| Column {
@@ -55,7 +54,6 @@ impl Scan {
                 facts: column.clone(),
                 model: model.and_then(|model| model.columns.get(at)).map(|column| Model {
                     table: table_name(&path).to_owned(),
-                    detected: scan["detected_kinds"][number][at].as_str().and_then(Kind::from_name),
                     is_key: column.key.is_some(),
                     is_ambiguous: kinds[column.name.as_str()].len() > 1,
                 }),
@@ -63,12 +61,7 @@ impl Scan {
             let columns = parts::items(&file["columns"]).iter().enumerate().map(column).collect();
             Table { format: parts::text(&file["format"]), columns, model: model.cloned(), path }
         };
-        Self {
-            tables: parts::items(&scan["files"]).iter().enumerate().map(table).collect(),
-            skipped: Vec::deserialize(&scan["skipped"]).unwrap_or_default(),
-            unreadable: BTreeMap::deserialize(&scan["unreadable"]).unwrap_or_default(),
-            ..Self::default()
-        }
+        Self { tables: parts::items(files).iter().map(table).collect(), ..Self::default() }
     }
 
     /// The columns of all tables. Those that share a rule appear once.

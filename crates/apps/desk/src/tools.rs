@@ -9,18 +9,18 @@ use std::{
     process::Stdio,
 };
 
-use medveil_errors::{Coded, Message, message, phrase, recall};
+use medveil_errors::{Coded, Message, OTHER, message, phrase};
 use medveil_run::DatasetError;
-use medveil_words::Words;
+use medveil_words::{Language, Words};
 use serde::Deserialize;
 use tokio::process::Command;
 
 /// The outcome of a command: what it has printed, or why it has failed.
 pub type Running = Pin<Box<dyn Future<Output = Result<String, Failed>> + Send>>;
 
-/// Runs the program's commands.
+/// Runs the consortium's commands, which the desk does not link.
 pub trait Tools: Send + Sync + 'static {
-    /// Runs a command, such as `scan visits.csv --json`, in a folder. Whoever drops the future
+    /// Runs a command, such as `release fetch --json`, in a folder. Whoever drops the future
     /// stops the command.
     fn run(&self, folder: &Path, arguments: Vec<OsString>) -> Running;
 }
@@ -31,7 +31,7 @@ pub struct Failed {
     /// The exit code: 1 if the answer is no, 2 for input that cannot be used.
     pub code: Option<i32>,
     /// The message. Commands put no value of the data into messages.
-    pub message: String,
+    pub message: Message,
 }
 
 impl Failed {
@@ -42,11 +42,12 @@ impl Failed {
 
     /// Whether a reason of this refusal begins with the column `table.column`.
     pub(crate) fn is_about(&self, column: &str) -> bool {
-        self.is_refusal() && self.message.contains(&format!("\n  {} is ", column.escape_debug()))
+        let start = format!("\n  {} is ", column.escape_debug());
+        self.is_refusal() && self.message.in_language(Language::En).contains(&start)
     }
 
     pub(crate) fn coded(error: impl Coded) -> Self {
-        Self { code: Some(2), message: error.to_message().into() }
+        Self { code: Some(2), message: error.to_message() }
     }
 
     /// A refusal has each reason on an indented line.
@@ -54,15 +55,15 @@ impl Failed {
         let message = match error {
             DatasetError::Refused { reasons, .. } => {
                 let mut lines = Words::from(phrase!("the release is refused", "拒绝发布"));
-                for reason in reasons.iter().map(|reason| Words::from(recall(reason))) {
-                    lines.en.extend(["\n  ", &reason.en]);
-                    lines.zh.extend(["\n  ", &reason.zh]);
+                for reason in reasons {
+                    lines.en.extend(["\n  ", reason.in_language(Language::En)]);
+                    lines.zh.extend(["\n  ", reason.in_language(Language::Zh)]);
                 }
                 Message::from(lines).or_code("release.refused")
             }
             other => other.to_message(),
         };
-        Self { code: Some(if error.is_refusal() { 1 } else { 2 }), message: message.into() }
+        Self { code: Some(if error.is_refusal() { 1 } else { 2 }), message }
     }
 
     pub(crate) fn empty() -> Self {
@@ -75,7 +76,7 @@ impl Failed {
 
     /// A failure of the pages themselves.
     pub(crate) fn new(message: impl fmt::Display) -> Self {
-        Self { code: None, message: message.to_string() }
+        Self { code: None, message: Message::verbatim(message) }
     }
 }
 
@@ -87,7 +88,7 @@ impl From<std::io::Error> for Failed {
 
 impl Coded for Failed {
     fn to_message(&self) -> Message {
-        recall(&self.message)
+        self.message.clone()
     }
 }
 
@@ -139,10 +140,7 @@ impl Tools for Program {
                 .unwrap_or(message);
             let printed = serde_json::from_slice::<Printed>(&output.stdout).ok();
             let code = printed.and_then(|printed| crate::failure::known_code(&printed.error.code));
-            let message = match code {
-                Some(code) => Message::verbatim(message).or_code(code).into(),
-                None => message.to_owned(),
-            };
+            let message = Message::verbatim(message).or_code(code.unwrap_or(OTHER));
             Err(Failed { code: output.status.code(), message })
         })
     }

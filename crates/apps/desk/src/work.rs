@@ -17,7 +17,7 @@ use medveil_words::Language;
 use serde_json::Value;
 
 use crate::{
-    backend::{Backend, Input, library},
+    backend::{self, Input, library},
     dictionary::read_sheet,
     draft::Draft,
     figures::Totals,
@@ -177,30 +177,29 @@ impl Work {
     }
 
     /// The scan for the latest draft, which starts if necessary.
-    pub(super) fn scan(&self, backend: &Backend) -> Arc<Job<Scan>> {
+    pub(super) fn scan(&self) -> Arc<Job<Scan>> {
         let (stamp, mut state) = (self.stamp(), self.state());
         let basis = (state.draft.reading.clone(), state.draft.dictionary.clone(), stamp);
         if state.scan.take_if(|scan| scan.basis != basis).is_some() {
             state.estimate = None;
         }
         let scan = state.scan.get_or_insert_with(|| {
-            let (backend, input, schema) =
-                (backend.clone(), self.input(&basis.0), Schema::clone(&basis.1));
+            let (input, schema) = (self.input(&basis.0), Schema::clone(&basis.1));
             let progress = Arc::clone(&input.progress);
-            let job = Job::tracked(progress, async move { backend.scan(input, schema).await });
+            let job = Job::tracked(progress, backend::scan(input, schema));
             Scanning { basis, job: Arc::new(job) }
         });
         Arc::clone(&scan.job)
     }
 
     /// The sheet for the latest draft, which starts if necessary.
-    pub(super) fn sheet(&self, backend: &Backend) -> Arc<Job<Sheet>> {
+    pub(super) fn sheet(&self) -> Arc<Job<Sheet>> {
         let (stamp, mut state) = (self.stamp(), self.state());
         let draft = Arc::clone(&state.draft);
         state.sheet.take_if(|(read, _)| *read != stamp);
         let (_, job) = state.sheet.get_or_insert_with(|| {
             let input = self.input(&draft.reading);
-            (stamp, Arc::new(Job::start(read_sheet(backend.clone(), input, draft))))
+            (stamp, Arc::new(Job::start(read_sheet(input, draft))))
         });
         Arc::clone(job)
     }
@@ -246,11 +245,7 @@ impl Work {
     }
 
     /// The current run, which starts if necessary. `None` before a purpose is chosen.
-    pub(super) fn run(
-        &self,
-        backend: &Backend,
-        language: Language,
-    ) -> Result<Option<Arc<Run>>, Failed> {
+    pub(super) fn run(&self, language: Language) -> Result<Option<Arc<Run>>, Failed> {
         let (stamp, mut state) = (self.stamp(), self.state());
         if state.run.as_ref().is_none_or(|run| run.scope.stamp != stamp) {
             state.discard_run();
@@ -267,7 +262,7 @@ impl Work {
                 previous,
                 lists_pseudonyms: false,
             };
-            state.run = Some(Arc::new(Run::start(backend, setup)?));
+            state.run = Some(Arc::new(Run::start(setup)?));
         }
         Ok(state.run.clone())
     }

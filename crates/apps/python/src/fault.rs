@@ -74,7 +74,8 @@ impl From<DatasetError> for Fault {
     fn from(error: DatasetError) -> Fault {
         let message = error.to_message().map(in_python);
         match error {
-            DatasetError::Refused { reasons, report } => {
+            DatasetError::Refused { reasons, report, .. } => {
+                let reasons = reasons.iter().map(ToString::to_string).collect();
                 Fault::Refused { message, reasons, report: report.to_html(Language::En) }
             }
             _ if error.is_refusal() => Fault::Refused {

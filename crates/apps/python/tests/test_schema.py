@@ -70,7 +70,6 @@ def test_a_schema_that_cannot_apply_is_refused(extract: Tables) -> None:
     schema = medveil.scan(extract).schema
     misspelt = medveil.Schema.from_text(schema.text.replace("qrs", "qsr"))
     for plan, given, message in [
-        (f"{PLAN}@2", schema, "`infer` rule"),
         (PLAN, misspelt, "no column `qsr`"),
         (PLAN, "missing.toml", "no such file"),
     ]:

@@ -12,13 +12,12 @@ use clap::ValueEnum;
 use console::Term;
 use indicatif::{ProgressBar, ProgressState, ProgressStyle};
 use medveil_deid_core::detect::Language;
-use medveil_errors::{Coded, recall};
+use medveil_errors::Coded;
 use medveil_platform::desktop;
 use medveil_words::Text;
 use serde::Serialize;
 
 use crate::failure::Failure;
-pub use crate::signals::interruptible;
 
 /// The language of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -153,11 +152,6 @@ impl Console {
             // A closed stdout must not change the exit code.
             let _ = self.json(&serde_json::json!({ "error": failure.to_json(self.language()) }));
         }
-    }
-
-    /// The text of a library's message in the user's language.
-    pub fn translate(&self, text: &str) -> String {
-        recall(text).in_language(self.language()).to_owned()
     }
 
     /// Prints a result to stdout.

@@ -8,16 +8,17 @@ use std::path::{Path, PathBuf};
 
 use medveil_databases::{Address, AddressError, Database, DatabaseError, Limits, Query, Table};
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
-use medveil_errors::{Coded, message};
+use medveil_errors::{Coded, Message, message};
 use medveil_platform::private::StagedFile;
 use medveil_run::{self as dataset, Stage};
 use medveil_scratch::Spooled;
 use zeroize::Zeroizing;
 
 use crate::args::{DatabaseArgs, RunArgs};
-use crate::console::{Console, interruptible};
+use crate::console::Console;
 use crate::extension::Extension;
 use crate::failure::Failure;
+use crate::signals::interruptible;
 
 /// Refuses an argument with a password in it, wherever it stands: a message might repeat it.
 ///
@@ -138,7 +139,7 @@ pub fn read_each<E: Extension>(
     let limits = Limits { memory: run.memory, longest: run.max_record, cancelled: &cancelled };
     let mut extracts = Vec::new();
     for query in &queries {
-        let read = database.extract_with_losses(query, &limits);
+        let read = database.extract(query, &limits);
         let (extract, losses) = read.map_err(|error| Failure::invalid(error.located(&address)))?;
         let rows = console.count(extract.rows, ["row", "rows", "行"]);
         console.note(format_args!("{}: {rows}", query.name()));
@@ -215,7 +216,7 @@ impl Target {
     ///
     /// # Errors
     /// A file that is not Parquet; what the database says.
-    pub fn write(&self, receipt: &Receipt, folder: &Path, overwrite: bool) -> Result<(), String> {
+    pub fn write(&self, receipt: &Receipt, folder: &Path, overwrite: bool) -> Result<(), Message> {
         let table = |file: &FileReceipt| {
             let path = Path::new(&file.path);
             if path.extension().is_none_or(|ending| ending != "parquet") {
@@ -232,7 +233,7 @@ impl Target {
         };
         let tables = receipt.files.iter().map(table).collect::<Result<Vec<_>, _>>()?;
         let loaded = self.database.load(&tables, overwrite);
-        loaded.map(drop).map_err(|error| error.located(&self.address).into())
+        loaded.map(drop).map_err(|error| error.located(&self.address))
     }
 }
 

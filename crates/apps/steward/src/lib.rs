@@ -12,7 +12,6 @@
 //! | `program`, `extension` | the `main` of both programs; the steps that `medveil` adds |
 //! | `parser`, `help` | parsing in the user's language; Chinese help |
 //! | `console`, `failure`, `signals` | terminal output; exit codes; interruption |
-//! | `node_errors` | conversions for other programs that use `medveil-commands` |
 //! | `database` | a database or a PACS among the inputs |
 //! | `resources` | the CPU time and memory of a run |
 
@@ -24,7 +23,6 @@ pub mod database;
 pub mod extension;
 pub mod failure;
 pub mod help;
-pub mod node_errors;
 pub mod parser;
 pub mod program;
 pub mod resources;

@@ -120,9 +120,7 @@ async fn compare(
         form: &grant.form,
         is_withdrawn: false,
     };
-    let earlier = statement.to_earlier_json();
-    let mut signed =
-        if stated["policyRule"] == earlier["policyRule"] { earlier } else { statement.to_json() };
+    let mut signed = statement.to_json();
     signed["resourceType"] = json!("Consent");
     // The node sets these.
     if let Some(members) = stated.as_object_mut() {

@@ -59,14 +59,6 @@ impl Statement<'_> {
         })
     }
 
-    /// The same in the form of earlier versions, which their clients still submit.
-    pub(super) fn to_earlier_json(&self) -> Value {
-        let mut value = self.to_json();
-        value["policyRule"] = concept(ACT_CODES, "OPTIN");
-        value["provision"]["provision"] = self.provisions.iter().map(provision).collect();
-        value
-    }
-
     /// The provisions. A denial wins, so it is nested in each permission. It also stands alone,
     /// since it overrides the patient's other consents too.
     fn exceptions(&self) -> Vec<Value> {

@@ -95,9 +95,10 @@ fn the_ledger_is_read_and_written_in_fhir() {
         assert_eq!(created.status, 201, "{}", created.json());
         assert_eq!(created.json()["id"], json!(second));
     }
-    // The form of earlier versions passes the comparison, and fails only as a repetition.
-    stated["policyRule"]["coding"][0]["code"] = json!("OPTIN");
     assert_eq!(post(&stated).status, 409);
+    // This base policy would permit more than the patient signed.
+    stated["policyRule"]["coding"][0]["code"] = json!("OPTIN");
+    assert_eq!(post(&stated).status, 422);
 
     // Both are found by the handle, in pages.
     server.act(patient, ConsentWithdraw { consent: id });

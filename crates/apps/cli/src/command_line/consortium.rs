@@ -6,9 +6,9 @@ use medveil_commands::command::consortium::{
     export, genomics, governance, incident, linkage, network, node, patient, project, proof,
     release, request, sandbox, script, settlement, study, tariff, vault, vitals,
 };
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_demo::drill;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 /// The commands that need a ledger.
 #[derive(Subcommand, Debug)]

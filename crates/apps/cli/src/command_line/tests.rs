@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use clap::{CommandFactory as _, FromArgMatches as _};
+use clap::CommandFactory as _;
 use medveil_steward::console::{Console, Lang};
 use medveil_steward::parser;
 use medveil_steward::program::manual;
@@ -47,23 +47,4 @@ fn only_the_everyday_options_of_deid_have_no_heading() {
         .filter_map(clap::Arg::get_long)
         .collect();
     assert_eq!(first, ["plan", "out", "key", "study", "verbose", "overwrite", "json"]);
-}
-
-#[cfg(feature = "node")]
-#[test]
-fn renamed_flags_keep_their_old_names() {
-    for (line, old, new) in [
-        ("vault shred trial FLAG 5", "--patience", "--timeout"),
-        ("job run q.toml data --key k --out o FLAG folder", "--told", "--history"),
-        ("syndromes --out o FLAG 7", "--fewest", "--min-patients"),
-    ] {
-        let parse = |flag: &str, lang| {
-            let line = format!("medveil {}", line.replace("FLAG", flag));
-            let matches =
-                parser::command::<Cli>(lang).try_get_matches_from(line.split(' ')).unwrap();
-            format!("{:?}", Cli::from_arg_matches(&matches).unwrap())
-        };
-        assert_eq!(parse(old, Lang::En), parse(new, Lang::En));
-        assert_eq!(parse(old, Lang::Zh), parse(new, Lang::Zh));
-    }
 }

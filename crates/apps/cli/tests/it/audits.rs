@@ -128,10 +128,7 @@ impl Trial {
     pub(super) fn checked(&self, release: &str, rows: &str) -> Said {
         let challenged = self.ok(AUDITOR, &["audit", "challenge", release, "--rows", rows]);
         let (challenge, owner) = (challenged["challenge"].as_str().unwrap(), self.network.url(0));
-        self.run(
-            AUDITOR,
-            &["audit", "check", challenge, "--owner-node", &owner, "--patience", "60"],
-        )
+        self.run(AUDITOR, &["audit", "check", challenge, "--owner-node", &owner, "--timeout", "60"])
     }
 }
 
@@ -238,12 +235,12 @@ fn it_passes_though_its_owner_restarts_in_the_middle(trial: &mut Trial, release:
             std::fs::metadata(trial.network.home.path(&secret)).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
     }
-    let early = trial.run(AUDITOR, &["audit", "check", &challenge, "--patience", "0"]);
+    let early = trial.run(AUDITOR, &["audit", "check", &challenge, "--timeout", "0"]);
     assert!(early.code == Some(1) && early.stderr.contains("not been answered"), "{}", early.all());
     trial.network.start(0);
 
     let owner = trial.network.url(0);
-    let check = ["audit", "check", &challenge, "--owner-node", &owner, "--patience", "90"];
+    let check = ["audit", "check", &challenge, "--owner-node", &owner, "--timeout", "90"];
     let looked = trial.ok(AUDITOR, &[&check[..], &["--dry-run"]].concat());
     assert_eq!((&looked["verdict"], &looked["transaction"]), (&json!("passed"), &Value::Null));
     let checked = trial.ok(AUDITOR, &check);
@@ -274,7 +271,7 @@ fn what_was_opened_is_for_this_auditor_and_challenge(trial: &Trial, release: &st
         trial.ok(AUDITOR, &["audit", "challenge", release, "--rows", "5", "--secret", "mine"]);
     let challenge = challenged["challenge"].as_str().unwrap();
     let check = |more: &[&str]| {
-        let args = ["audit", "check", challenge, "--patience", "60", "--dry-run"];
+        let args = ["audit", "check", challenge, "--timeout", "60", "--dry-run"];
         trial.run(AUDITOR, &[&args[..], more].concat())
     };
     // Refused are the openings of another challenge, another secret, a node without the openings,

@@ -126,7 +126,7 @@ fn members_keep_their_shards_in_a_bucket_and_repair_and_destroy_them_there() {
     network.reach(0, 1);
     get(&network, "again");
 
-    let shredded = done(vault(&network, &["shred", "trial", "--patience", "120"]));
+    let shredded = done(vault(&network, &["shred", "trial", "--timeout", "120"]));
     assert_eq!(shredded["attested"].as_array().unwrap().len(), MEMBERS);
     for index in 0..AWAY {
         assert_eq!(names(index), ["format.toml"]);

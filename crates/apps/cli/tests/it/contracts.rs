@@ -574,7 +574,7 @@ fn whoever_reports_does_not_choose_who_is_liable(consortium: &Consortium, study:
                 "incident",
                 "report",
                 object,
-                "--what",
+                "--cause",
                 what,
                 "--details-of",
                 "approval.txt",
@@ -588,7 +588,7 @@ fn whoever_reports_does_not_choose_who_is_liable(consortium: &Consortium, study:
     assert!(wrong.code == Some(1) && wrong.stderr.contains("incident.kind"), "{}", wrong.all());
     assert!(wrong.stderr.contains("needs access/ID"), "{}", wrong.all());
     let unknown = format!("release/{}", "11".repeat(32));
-    let order = ["destruction", "order", &unknown, "--why", "owner"];
+    let order = ["destruction", "order", &unknown, "--cause", "owner"];
     consortium.refused(0, &order, "release.unknown", &[]);
     consortium.refused(0, &["destruction", "attest", &unknown], "destruction.not_ordered", &[]);
     // A release can be named by its id alone where no other object is possible.

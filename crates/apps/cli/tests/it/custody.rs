@@ -192,7 +192,7 @@ fn an_object_survives_loss_and_lies_and_ends_with_its_destruction() {
 
     // The destruction is ordered. The running members carry it out, and the missing one does so
     // when it returns.
-    let shredded = vault(&network, &["shred", "trial", "--patience", "20"]);
+    let shredded = vault(&network, &["shred", "trial", "--timeout", "20"]);
     assert_eq!(shredded.code, Some(1), "{}", shredded.all());
     assert_eq!(shredded.json()["missing"], json!(["hospital-3"]));
     let refused = vault(&network, &["get", "trial", "--out", "late.csv"]);
@@ -200,7 +200,7 @@ fn an_object_survives_loss_and_lies_and_ends_with_its_destruction() {
     assert!(refused.stderr.contains("custody.destroyed"), "{}", refused.stderr);
     assert!(!network.home.path("late.csv").exists());
     network.start(2);
-    let shredded = done(vault(&network, &["shred", "trial", "--patience", "120"]));
+    let shredded = done(vault(&network, &["shred", "trial", "--timeout", "120"]));
     assert_eq!(shredded["attested"].as_array().unwrap().len(), MEMBERS);
     let object = put_folder(&network, 0, &put);
     for index in 0..MEMBERS {

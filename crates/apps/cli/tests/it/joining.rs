@@ -262,5 +262,5 @@ fn a_later_member_releases_under_anothers_plan_without_any_restart() {
     let release = fetched["release"].as_str().unwrap();
     let challenged = net.ok(&format!("audit challenge {release} --rows 60 @a +c"));
     let (challenge, owner) = (challenged["challenge"].as_str().unwrap(), &net.urls["d"]);
-    net.ok(&format!("audit check {challenge} --owner-node {owner} --patience 60 @a +c"));
+    net.ok(&format!("audit check {challenge} --owner-node {owner} --timeout 60 @a +c"));
 }

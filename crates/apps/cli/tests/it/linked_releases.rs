@@ -111,7 +111,7 @@ fn custodians_and_deid_give_a_patient_the_same_pseudonym_and_the_auditor_checks_
         let challenged = ok(3, &format!("audit challenge {id} --rows 30"));
         let (challenge, node) =
             (challenged["challenge"].as_str().unwrap(), trial.network.url(owner));
-        let checked = ok(3, &format!("audit check {challenge} --owner-node {node} --patience 60"));
+        let checked = ok(3, &format!("audit check {challenge} --owner-node {node} --timeout 60"));
         assert_eq!(checked["verdict"], "passed");
     }
     assert_eq!(released[0].intersection(&released[1]).count(), 20);

@@ -213,13 +213,13 @@ fn a_regulator_runs_a_sandbox_for_a_use_abroad() {
     ok("regulator-1", "sandbox enrol hospital-1/trial abroad-1");
     ok("regulator-1", "export rule --abroad abroad-1 --critical hospital-1");
     let until = (chrono::Utc::now() + chrono::Days::new(30)).date_naive();
-    let papers = "--paper-of paper --impact-of impact";
+    let papers = "--document-of paper --impact-of impact";
     ok(
         "hospital-1",
         &format!("export file abroad-1 --route certification {papers} --until {until}"),
     );
     let confirm = "export confirm hospital-1 abroad-1";
-    let other = run("regulator-1", &format!("{confirm} --paper-of impact --impact-of impact"));
+    let other = run("regulator-1", &format!("{confirm} --document-of impact --impact-of impact"));
     refused(&other, "not the ones that were filed");
     ok("regulator-1", &format!("{confirm} {papers}"));
     refused(&run("abroad-1", submit), "export.route");

@@ -13,7 +13,7 @@ fn templates_are_answered_over_three_hospitals_within_the_budget() {
     }
     let ask = |template: &str, data: &[&str], out: &str| {
         home.write("q.toml", home.ok(&["job", "templates", template]).stdout);
-        let options = ["--told", "told", "--key", "k.key", "--budget", "3", "--out", out];
+        let options = ["--history", "told", "--key", "k.key", "--budget", "3", "--out", out];
         home.run(&[&["job", "joint", "q.toml"], data, &options].concat())
     };
     for template in ["table", "distribution", "private-table", "learning"] {
@@ -28,7 +28,7 @@ fn templates_are_answered_over_three_hospitals_within_the_budget() {
     let said = ask("private-table", &hospitals, "again");
     assert!(said.code == Some(1) && said.stderr.contains("budget exhausted"), "{}", said.all());
     assert!(!home.path("again").exists());
-    let history = ["--told", "told", "--key", "k.key", "--budget", "3", "--out", "again"];
+    let history = ["--history", "told", "--key", "k.key", "--budget", "3", "--out", "again"];
     let said = home.run(&[&["job", "run", "q.toml", hospitals[0]][..], &history].concat());
     assert!(said.stderr.contains("budget exhausted"), "{}", said.all());
     let said = ask("table", &["north", "north/visits.csv"], "twice");
@@ -78,7 +78,7 @@ fn of_two_concurrent_runs_one_is_doubted_until_the_owner_releases_it() {
         home.write(&file, format!("{model}\nwhere = [{{ column = 'age', from = {first} }}]"));
         home.run(&[&["job", "run", &file, "visits.csv", "--out", &out], options].concat())
     };
-    let history = ["--told", "told", "--key", "k.key"];
+    let history = ["--history", "told", "--key", "k.key"];
     let runs = std::thread::scope(|scope| {
         let runs = ["0", "1"].map(|first| scope.spawn(move || (first, ask(first, &history))));
         runs.map(|run| run.join().unwrap())

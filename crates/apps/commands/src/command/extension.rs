@@ -5,13 +5,14 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::plan::Plan;
 #[cfg(feature = "desk")]
 use medveil_desk::Options;
+use medveil_steward::args::{DatabaseArgs, RunArgs, VerifyArgs};
+use medveil_steward::console::Console;
 use medveil_steward::extension::Extension;
+use medveil_steward::failure::Failure;
 
-use crate::args::{DatabaseArgs, DeidArgs, LinkArgs, RunArgs, VerifyArgs};
+use crate::args::{DeidArgs, LinkArgs};
 use crate::command::consortium::emergency::report;
 use crate::command::consortium::{evidence, linkage, trace_evidence};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::pacs;
 
 /// A program with the ledger.

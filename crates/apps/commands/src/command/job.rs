@@ -6,6 +6,10 @@ use clap::Subcommand;
 use medveil_errors::message;
 use medveil_jobs::{Answer, Kind, Query, TEMPLATES, Told};
 use medveil_run::Stage;
+use medveil_steward::command::{job, total_size};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use serde_json::json;
 
 use super::consortium::job::question::AnyQuestion;
@@ -13,9 +17,6 @@ use super::job_args::{RunJobArgs, patients_key};
 use super::job_failure::{failed, held_or_failed};
 use super::job_joint::{self, Site};
 use super::omop::shares::Statement;
-use super::{job, total_size};
-use crate::console::{Console, interruptible};
-use crate::failure::Failure;
 
 /// The commands of `medveil job`.
 #[derive(Subcommand, Debug)]

@@ -7,11 +7,11 @@ use medveil_custodian::joint::strength;
 use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_jobs::{CELL_KEY, Doubt, PRESETS, Rules, Strength};
 use medveil_ledger::answer_rules::Circumstance;
+use medveil_steward::args::RunArgs;
+use medveil_steward::command::read_key;
+use medveil_steward::failure::Failure;
 
 use super::consortium::arguments::millionths;
-use super::read_key;
-use crate::args::RunArgs;
-use crate::failure::Failure;
 
 /// `medveil job run` and `medveil job joint`.
 #[derive(Args, Debug)]
@@ -35,7 +35,7 @@ pub struct RunJobArgs {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_circumstance)]
     pub case: Vec<Circumstance>,
     /// The folder with the recipient's query history, used to prevent differencing attacks
-    #[arg(long = "history", alias = "told", value_name = "DIR", requires = "key")]
+    #[arg(long = "history", value_name = "DIR", requires = "key")]
     pub told: Option<PathBuf>,
     /// The key file of the data's owner
     #[arg(long, value_name = "FILE")]

@@ -2,8 +2,7 @@
 
 use medveil_errors::Message;
 use medveil_jobs::{Doubt, JobError};
-
-use crate::failure::Failure;
+use medveil_steward::failure::Failure;
 
 /// A refusal by the rules of disclosure, or unusable input.
 pub fn failed(error: JobError) -> Failure {
@@ -15,6 +14,7 @@ pub fn failed(error: JobError) -> Failure {
         reason,
         JobError::Identifies { .. }
             | JobError::Disclosure(_)
+            | JobError::Doubted(_)
             | JobError::Budget(_)
             | JobError::ToldTooMuch { .. }
     );

@@ -5,12 +5,13 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::study::Prf;
 use medveil_jobs::joint::{self, Hospital, MOST_HOSPITALS, Terms};
 use medveil_jobs::{Answer, JobError, Query, Told};
+use medveil_steward::command::{job, random, total_size};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 
 use super::job_args::{RunJobArgs, patients_key};
 use super::job_failure::{failed, held_or_failed};
-use super::{job, random, total_size};
-use crate::console::{Console, interruptible};
-use crate::failure::Failure;
 
 /// A hospital on this machine.
 pub(super) struct Site {

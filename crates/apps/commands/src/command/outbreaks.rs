@@ -6,6 +6,11 @@ use clap::Args;
 use comfy_table::{ContentArrangement, Table, presets};
 use medveil_deid_core::input::ReadReport;
 use medveil_run::Stage;
+use medveil_steward::args::{DatabaseArgs, RunArgs};
+use medveil_steward::command::{cores, job, total_size};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use medveil_syndromes::counts::{Counts, CountsError, Named};
 use medveil_syndromes::known::Known;
 use medveil_syndromes::map::Map;
@@ -13,11 +18,6 @@ use medveil_syndromes::page::page;
 use medveil_syndromes::syndrome::Syndrome;
 use medveil_syndromes::watch::{Extent, Found, Watch, iso};
 use serde_json::{Value, json};
-
-use super::{cores, job, total_size};
-use crate::args::{DatabaseArgs, RunArgs};
-use crate::console::{Console, interruptible};
-use crate::failure::Failure;
 
 /// `medveil outbreaks`.
 #[derive(Args, Debug)]
@@ -84,8 +84,8 @@ pub fn run(args: &OutbreaksArgs, console: &Console) -> Result<(), Failure> {
         count: args.count.clone(),
     };
     let mut report = ReadReport::default();
-    let counts = Counts::read_with_report(&args.inputs, &named, &job, &mut report);
-    let known = args.known.as_ref().map(|known| Known::read_with_report(known, &job, &mut report));
+    let counts = Counts::read(&args.inputs, &named, &job, &mut report);
+    let known = args.known.as_ref().map(|known| Known::read(known, &job, &mut report));
     bar.finish_and_clear();
     console.report(&report);
     let counts = counts.map_err(failed)?;

@@ -3,11 +3,11 @@
 use clap::Args;
 use medveil_protocol::paths;
 use medveil_protocol::surveillance::{DEFAULT_DAYS, MAX_DAYS, ReportingStatus, SurveillanceView};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_syndromes::syndrome::Syndrome;
 
 use super::consortium::{evidence, output};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 
 /// `medveil surveillance`.

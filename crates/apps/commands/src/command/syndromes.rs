@@ -12,6 +12,11 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
 use chrono::TimeDelta;
 use clap::Args;
+use medveil_steward::args::RunArgs;
+use medveil_steward::command::{job, left_out, random};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use medveil_syndromes::acknowledgement::Answer;
 use medveil_syndromes::counts::{Counts, Named};
 use medveil_syndromes::intake::Intake;
@@ -22,10 +27,7 @@ use serde_json::{Value, json};
 use super::consortium::references::IdOrLabel;
 use super::outbreaks::read_map;
 use super::syndromes_sender::Sender;
-use super::{job, random, syndromes_clock, syndromes_contract};
-use crate::args::RunArgs;
-use crate::console::{Console, interruptible};
-use crate::failure::Failure;
+use super::{syndromes_clock, syndromes_contract};
 use crate::node_args::NodeArgs;
 
 /// `medveil syndromes`.
@@ -41,7 +43,7 @@ pub struct SyndromesArgs {
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
     /// Baseline counts from earlier years (date, district, syndrome, cases)
-    #[arg(long = "baseline", alias = "past", value_name = "FILE")]
+    #[arg(long = "baseline", value_name = "FILE")]
     pub past: Vec<PathBuf>,
     /// The borders of districts, in GeoJSON: the page gets a map for each syndrome
     #[arg(long, value_name = "FILE")]
@@ -55,7 +57,7 @@ pub struct SyndromesArgs {
     pub node: NodeArgs,
     /// The minimum number of patients in a reported group
     #[arg(
-        long = "min-patients", alias = "fewest", value_name = "N", default_value_t = 5,
+        long = "min-patients", value_name = "N", default_value_t = 5,
         value_parser = clap::value_parser!(u64).range(2..=1000)
     )]
     pub fewest: u64,
@@ -71,7 +73,7 @@ pub struct SyndromesArgs {
     pub hours: u8,
     /// Minutes without a message before a sender is reported as stopped
     #[arg(
-        long = "idle-timeout", alias = "silence", value_name = "MINUTES", default_value_t = 30,
+        long = "idle-timeout", value_name = "MINUTES", default_value_t = 30,
         value_parser = clap::value_parser!(i64).range(1..=10_080)
     )]
     pub silence: i64,
@@ -82,7 +84,7 @@ pub struct SyndromesArgs {
 
 /// Counts until the program is stopped.
 pub fn run(args: &SyndromesArgs, console: &Console) -> Result<(), Failure> {
-    let stop = crate::signals::service();
+    let stop = medveil_steward::signals::service();
     let paused = Arc::default();
     let noise = args.epsilon.map(|epsilon| Noise::new(epsilon, args.hours, &args.districts));
     let noise = noise.transpose().map_err(Failure::unusable)?;
@@ -144,8 +146,8 @@ fn past(args: &SyndromesArgs, console: &Console) -> Result<Counts, Failure> {
     let cancelled = interruptible();
     let job = job(&args.run, &cancelled, &|_| ());
     let mut report = medveil_deid_core::input::ReadReport::default();
-    let counts = super::left_out::naming_skipped(console, || {
-        Counts::read_with_report(&args.past, &Named::default(), &job, &mut report)
+    let counts = left_out::naming_skipped(console, || {
+        Counts::read(&args.past, &Named::default(), &job, &mut report)
     });
     console.report(&report);
     let counts = counts.map_err(Failure::invalid)?;

@@ -13,11 +13,11 @@ use medveil_ledger::{ContractId, ObjectRef, Text};
 use medveil_node::custody::surveillance::{
     demands_noise, gives_no_records, is_for_surveillance, is_within_budget,
 };
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::consortium::references::IdOrLabel;
 use super::syndromes_clock;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 

@@ -10,9 +10,9 @@ use medveil_client::{Client, ClientError};
 use medveil_ledger::{ContractId, Digest};
 use medveil_protocol::surveillance::{AcceptedReport, MAX_COUNTS, SyndromeCount, SyndromeReport};
 use medveil_protocol::{build, paths};
+use medveil_steward::console::Console;
 use medveil_syndromes::outbox::{DayTotals, Outbox};
 
-use crate::console::Console;
 use crate::node_failure::IntoFailure as _;
 
 /// The reporting of one stream under a contract.

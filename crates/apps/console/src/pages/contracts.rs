@@ -207,11 +207,10 @@ pub(super) async fn assumptions(
 pub(super) fn premises(look: &Look, stated: Option<Assumptions>, plan: Option<&Plan>) -> Markup {
     let of_plan = plan.map(|plan| medveil_report::knowledge(assess::Knowledge::assumed_by(plan)));
     let known = stated.map(|stated| known(look, stated.knows));
-    let dictionary =
-        plan.filter(|plan| plan.infers_schema()).map(|plan| match plan.requires_confirmed() {
-            true => look.say("Must be confirmed", "须经确认"),
-            false => look.say("Need not be confirmed", "无须确认"),
-        });
+    let dictionary = plan.map(|plan| match plan.requires_confirmed() {
+        true => look.say("Must be confirmed", "须经确认"),
+        false => look.say("Need not be confirmed", "无须确认"),
+    });
     let facts = [
         (
             look.say("The risk limit assumes that recipients know", "风险上限假定接收方已知"),

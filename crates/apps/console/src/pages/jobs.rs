@@ -14,7 +14,7 @@ use medveil_ledger::{
     answer_rules::AnswerPlan,
     state::{
         contract::Contract,
-        job::{Job, JobEnd, JobQuestion},
+        job::{Job, JobEnd, JobFault, JobQuestion},
         request::{Request, RequestStatus},
     },
 };
@@ -249,6 +249,11 @@ fn hospitals(look: &Look, names: &Names, job: &Job) -> Markup {
         let state = html! {
             (parts::mark(Tone::Bad, look.say("dropped out", "已退出")))
             span .reason { (words::job_fault(look, fault.name())) }
+            @if *fault == JobFault::BadMessage { span .reason { (look.say(
+                "If a hospital runs an earlier version of Medveil, upgrade it and submit the query \
+                 again.",
+                "若有医院仍在使用旧版 Medveil，请升级后重新提交查询。"
+            )) } }
         };
         vec![names.link(*hospital), state]
     });

@@ -406,21 +406,6 @@ test("a changed input or plan discards the release", async (t) => {
   }
 });
 
-test("the released forms still correct columns, and confirm none", async (t) => {
-  const rows = data.PATIENTS.map(({ id, age }, at) => [id, age, 7000 - 3 * age, at % 3]);
-  const table = data.csv([["patient_id", "age", "zq", "zw"], ...rows]);
-  const { ask } = await openByPath(t, data.folderOf({ "就诊.csv": table }));
-  await ask("/data/1/purpose", { plan: "hipaa-safe-harbor" }, "manual");
-  assert.match(await (await ask("/data/1/questions")).text(), /zq/);
-  assert.ok((await ask("/data/1/questions", { "answer.就诊.zq": "keep" })).ok);
-  assert.ok((await ask("/data/1/schema?table=0", { kind3: "ethnicity", "kind3.was": "" })).ok);
-  const id = Buffer.from("就诊.zw").toString("hex");
-  const page = await (await ask(`/data/1/columns?open=${id}`)).text();
-  assert.match(page, /value="ethnicity" selected/);
-  assert.doesNotMatch(page, /\(nobody\)/);
-  assert.equal((await ask("/data/1/questions", { "answer.就诊.zq": "keep" })).status, 422);
-});
-
 test("a desk without a node registers a fingerprint, once", async (t) => {
   const { ask, folder } = await openByPath(t);
   const form = { node: MEDVEIL_URL, account: key("hospital-5"), key: `${folder}/data.key` };

@@ -4,7 +4,8 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::Args;
-use medveil_commands::args::{BenchName, parse_size};
+use medveil_commands::args::BenchName;
+use medveil_steward::args::parse_size;
 
 /// `medveil bench`.
 #[derive(Args, Debug)]

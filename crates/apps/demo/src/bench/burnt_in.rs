@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::Stdio;
 
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_synth::dicom::phantom;
 use serde::Serialize;
 

@@ -11,13 +11,13 @@ use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
 use medveil_commands::command::job_failure::failed;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
-use medveil_commands::resources::peak_memory;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_jobs::joint::{Combiner, Hospital, Member, Terms};
 use medveil_jobs::{Answer, JobError, PRESETS, Question, Told};
 use medveil_run::TableColumns;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::resources::peak_memory;
 use medveil_table::{Hints, Job};
 use serde_json::{Value, json};
 

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use clap::Args;
-use medveil_commands::command::random;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
-use medveil_commands::resources::cpu_seconds;
 use medveil_quorum::ceremony::rehearse;
 use medveil_quorum::oprf::Blinded;
 use medveil_quorum::{Batch, Fault, MAX_BATCH, Member, Panel};
+use medveil_steward::command::random;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::resources::cpu_seconds;
 use medveil_words::words;
 use serde_json::json;
 

@@ -35,9 +35,9 @@ use std::path::Path;
 use std::process::Stdio;
 
 use medveil_commands::args::BenchName;
-use medveil_commands::command::cores;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
+use medveil_steward::command::cores;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use self::args::BenchArgs;
@@ -206,7 +206,7 @@ fn recall(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
 
 fn deid(input: &str, plan: &str, folder: &Path, threads: &str) -> Result<Vec<String>, Failure> {
     let key = folder.join("bench.key");
-    medveil_commands::command::write_new(
+    medveil_steward::command::write_new(
         &key,
         medveil_deid_core::study::MasterKey::from_bytes([1; 32]).to_text().as_bytes(),
         false,

@@ -1,8 +1,8 @@
 //! The benchmarks that need a ledger, and the function that runs each.
 
 use clap::Subcommand;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::{ledger, linkage, proof, release, settlement, vault, vitals};
 

@@ -3,7 +3,7 @@
 use std::ffi::OsStr;
 use std::process::{Command, Stdio};
 
-use medveil_commands::failure::Failure;
+use medveil_steward::failure::Failure;
 use serde_json::Value;
 
 /// Runs this program in a new process, and reads the JSON that it prints.

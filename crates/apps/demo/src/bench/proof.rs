@@ -3,10 +3,10 @@
 use std::time::Instant;
 
 use clap::Args;
-use medveil_commands::command::random;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_facts::{Claim, Day, Holder, Issuer, Question, Record, Subject, accumulator};
+use medveil_steward::command::random;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 /// `medveil bench proof`.

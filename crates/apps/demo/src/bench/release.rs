@@ -11,9 +11,6 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use medveil_commands::command::consortium::output;
 use medveil_commands::command::consortium::release_files::take;
-use medveil_commands::command::plan_file::load_plan;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::IntoFailure as _;
 use medveil_commands::signer::Signer;
 use medveil_ledger::action::{ContractPublish, RequestSubmit};
@@ -28,6 +25,9 @@ use medveil_ledger::{
     AccountId, ContractId, DatasetId, Digest, OrganisationId, ReleaseId, RequestId, Slug,
 };
 use medveil_protocol::{Committee, Record};
+use medveil_steward::command::plan_file::load_plan;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_words::{Text, words};
 use serde_json::{Value, json};
 
@@ -101,7 +101,7 @@ fn measure(
     let extract = home.join("extract");
     medveil_synth::csv::write_all(&extract, args.patients, 1, &mut |_| {})
         .map_err(Failure::unusable)?;
-    medveil_commands::command::key::write(&home.join("keys/data.key"), false)?;
+    medveil_steward::command::key::write(&home.join("keys/data.key"), false)?;
     let settings = home.join(medveil_node::Settings::FILE);
     let text = std::fs::read_to_string(&settings).map_err(Failure::unusable)?;
     std::fs::write(&settings, text + SETTINGS).map_err(Failure::unusable)?;

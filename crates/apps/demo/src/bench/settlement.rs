@@ -7,8 +7,6 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use medveil_commands::command::consortium::settlement::files;
 use medveil_commands::command::consortium::settlement::files::Form;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_custodian::ledger::latest;
 use medveil_custodian::payroll::{Payroll, pools};
 use medveil_custodian::store::{Given, Store};
@@ -26,6 +24,8 @@ use medveil_ledger::{
     OrganisationId, Outcome, ReleaseId, RequestId, SigningKey, Slug, Transaction, execute_block,
     verify_signatures,
 };
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 /// `medveil bench settlement`.

@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use chrono::{Local, TimeDelta};
-use medveil_commands::command::random;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
+use medveil_steward::command::random;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_syndromes::counts::Counts;
 use medveil_syndromes::frame::{Frames, framed};
 use medveil_syndromes::stream::{REFRESH, Report, Settings, Stream};

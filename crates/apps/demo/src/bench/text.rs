@@ -3,12 +3,12 @@
 use std::fs::File;
 use std::io::BufReader;
 
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
-use medveil_commands::resources::cpu_seconds;
 use medveil_notes::corpus::Example;
 use medveil_notes::score::{Counts, Own, Score};
 use medveil_notes::{Cleaner, Layer};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::resources::cpu_seconds;
 use medveil_synth::Hospital;
 use medveil_synth::notes::Notes;
 use serde_json::{Value, json};
@@ -40,8 +40,7 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
     if examples.iter().all(|example| example.text.is_empty()) {
         return Err(Failure::unusable("there is no note to measure"));
     }
-    let cleaner =
-        medveil_commands::command::clean_text::cleaner(args.caution, args.language_model)?;
+    let cleaner = medveil_steward::command::clean_text::cleaner(args.caution, args.language_model)?;
     // The first call sets the cleaner up, and is not measured.
     cleaner.find("张伟", &[]);
     let score = Score::of(&cleaner, &examples);

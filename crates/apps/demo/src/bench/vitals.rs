@@ -16,10 +16,6 @@ use clap::Args;
 use medveil_client::Client;
 use medveil_commands::command::consortium::output::{get, text};
 use medveil_commands::command::consortium::request::whole_query;
-use medveil_commands::command::plan_file::load_plan;
-use medveil_commands::command::random;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::IntoFailure as _;
 use medveil_commands::signer::Signer;
 use medveil_ledger::action::{
@@ -37,6 +33,10 @@ use medveil_ledger::{
 use medveil_node::clock::now_ms;
 use medveil_protocol::enrolment::Code;
 use medveil_protocol::{Committee, Event, List};
+use medveil_steward::command::plan_file::load_plan;
+use medveil_steward::command::random;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_vitals::message::Reading;
 use medveil_vitals::sealing;
 use medveil_vitals::sign::SIGNS;
@@ -387,7 +387,7 @@ fn scene(network: &mut Network, console: &Console) -> Result<Scene, Failure> {
 
 /// Makes the hospital's visits and their settings. Returns the id of a patient who has one.
 fn records(home: &Path) -> Result<String, Failure> {
-    medveil_commands::command::key::write(&home.join("keys/data.key"), false)?;
+    medveil_steward::command::key::write(&home.join("keys/data.key"), false)?;
     medveil_synth::csv::write_all(&home.join("extract"), 20, 1, &mut |_| {})
         .map_err(Failure::unusable)?;
     let settings = home.join(medveil_node::Settings::FILE);

@@ -5,15 +5,16 @@ use std::time::Duration;
 
 use medveil_commands::command::consortium::emergency::papers::Papers;
 use medveil_commands::command::consortium::emergency::print_steps;
-use medveil_commands::command::consortium::emergency::responder::{Mode, Responder, drill_note};
+use medveil_commands::command::consortium::emergency::responder::{Mode, Responder};
 use medveil_commands::command::consortium::output::get;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_incidents::{Case, Criterion, Emergency, Impact, Progress, Remedy, Step};
 use medveil_ledger::action::{ContractSetStanding, DestructionAttest, GovernanceVote};
 use medveil_ledger::state::contract::Standing;
 use medveil_ledger::{Digest, ObjectRef};
 use medveil_protocol::{Attestation, List, ProposalRecord};
+use medveil_response::drill_note;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::Play;
 use super::scene::{MEMBERS, OWNER, RECIPIENT, REGULATOR, Stage, Used, name};

@@ -12,10 +12,10 @@ use medveil_commands::command::consortium::emergency::print_steps;
 use medveil_commands::command::consortium::emergency::responder::{Mode, Responder};
 use medveil_commands::command::consortium::output::text;
 use medveil_commands::command::consortium::trail::pages;
-use medveil_commands::console::interruptible;
-use medveil_commands::failure::Failure;
 use medveil_incidents::{Case, Criterion, Progress};
 use medveil_protocol::Event;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use medveil_words::words;
 
 use super::{Play, RunArgs};

@@ -6,8 +6,6 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use medveil_commands::console::{Console, interruptible};
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::refused;
 use medveil_commands::signer::Signer;
 use medveil_ledger::action::{AccessRequest, AccountCreate, RequestSubmit};
@@ -19,6 +17,9 @@ use medveil_ledger::{
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::{Folder, Members, clock};
 use medveil_protocol::Committee;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use crate::bench::release::{SETTINGS, contract};
@@ -98,7 +99,7 @@ impl<'a> Stage<'a> {
         let home = network.join(MEMBERS[OWNER].0);
         medveil_synth::csv::write_all(&home.join("extract"), patients, 1, &mut |_| {})
             .map_err(Failure::unusable)?;
-        medveil_commands::command::key::write(&home.join("keys/data.key"), false)?;
+        medveil_steward::command::key::write(&home.join("keys/data.key"), false)?;
         let settings = home.join(medveil_node::Settings::FILE);
         let before = std::fs::read_to_string(&settings).map_err(Failure::unusable)?;
         std::fs::write(&settings, before + SETTINGS).map_err(Failure::unusable)?;
@@ -120,7 +121,7 @@ impl<'a> Stage<'a> {
         let label = Slug::new("visits").expect("a slug");
         let dataset = DatasetId::derive(self.genesis.chain_id(), name(OWNER), label);
         self.wait(OWNER, &format!("datasets/{dataset}"), |_: &IgnoredAny| true)?;
-        let key = SigningKey::ed25519(*medveil_commands::command::random()?);
+        let key = SigningKey::ed25519(*medveil_steward::command::random()?);
         let create = AccountCreate { key: key.public(), capacity: Capacity::Staff };
         self.administrator(RECIPIENT)?.act(create, self.console)?;
         let account = AccountId::derive(self.genesis.chain_id(), &key.public());

@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use medveil_client::Client;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::Value;
 
 pub use self::lobby::Lobby;

@@ -2,8 +2,8 @@
 
 use axum::response::Response;
 use maud::{Markup, html};
-use medveil_commands::failure::Failure;
 use medveil_ledger::Text;
+use medveil_steward::failure::Failure;
 use medveil_web::page::{Page, Site, emblem};
 use medveil_web::{Look, part};
 use qrcode::{QrCode, render::svg};

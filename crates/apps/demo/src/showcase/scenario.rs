@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_ledger::Suite;
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use medveil_client::{Client, ClientError};
 use medveil_commands::command::consortium::output;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::{IntoFailure as _, problem_text};
 use medveil_ledger::{AccountId, Action, Body, ChainId, SigningKey, Transaction};
 use medveil_protocol::List;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_words::words;
 use serde_json::json;
 

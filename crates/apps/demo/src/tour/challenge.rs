@@ -7,9 +7,9 @@ use medveil_commands::command::consortium::audit_challenge::{Challenged, challen
 use medveil_commands::command::consortium::audit_check::{
     Check, Checked, Openings, check, report_lines, soundness,
 };
-use medveil_commands::failure::Failure;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::{ChallengeId, ReleaseId};
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, Step, Tour, height, organisation};

@@ -9,9 +9,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use medveil_client::HttpLedger;
-use medveil_commands::console::Console;
 use medveil_commands::custody_client::HttpCustodyClient;
-use medveil_commands::failure::Failure;
 use medveil_commands::signer::Signer;
 use medveil_custodian::{
     Custodian, Done, Interrupt, Interrupted, Ledger, LedgerError, Point, Reader, Settings, Tip,
@@ -25,6 +23,8 @@ use medveil_ledger::{
     Action, ChainId, CustodyId, Digest, Event, Key, OrganisationId, Outcome, ReleaseId, Slug,
 };
 use medveil_node::custodian::deposit_folder;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_table::Side;
 
 /// The edits that the changed custodian has made.

@@ -6,7 +6,6 @@ use std::rc::Rc;
 
 use medveil_client::HttpLedger;
 use medveil_commands::command::consortium::audit_check::soundness;
-use medveil_commands::failure::Failure;
 use medveil_commands::signer::Signer;
 use medveil_custodian::patients::{EnrolmentCode, tie};
 use medveil_custodian::{DatasetSettings, Place, Settings, openings_file};
@@ -23,6 +22,7 @@ use medveil_ledger::{
     ContractId, DatasetId, Digest, Event, IncidentId, ObjectRef, ReleaseId, RequestId, Slug,
 };
 use medveil_protocol::Record;
+use medveil_steward::failure::Failure;
 use medveil_synth::tumours;
 use serde_json::json;
 

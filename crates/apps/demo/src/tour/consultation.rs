@@ -2,8 +2,6 @@
 //! permits it and only as long as the patient does.
 
 use medveil_commands::command::consortium::release_files::view;
-use medveil_commands::command::plan_file::load_plan;
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::{
     AccessRequest, ConsentGrant, ConsentWithdraw, ContractPublish, RequestSubmit,
 };
@@ -16,6 +14,8 @@ use medveil_ledger::vocabulary::{DataClass, Provisions, Purpose, Recipients};
 use medveil_ledger::{AccountId, ConsentId, ContractId, Digest, ReleaseId, RequestId, Slug};
 use medveil_node::custody::CustodyClient as _;
 use medveil_protocol::Record;
+use medveil_steward::command::plan_file::load_plan;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::destruction::OrderedDestruction;

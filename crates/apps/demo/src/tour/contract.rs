@@ -1,7 +1,5 @@
 //! A contract for the data of five owners. It grants nothing before all of them have signed.
 
-use medveil_commands::command::plan_file::load_plan;
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::{ContractAssume, ContractCountersign, ContractPublish, RequestSubmit};
 use medveil_ledger::state::assumptions::{Assumptions, Controls, Knowledge};
 use medveil_ledger::state::contract::Contract;
@@ -10,6 +8,8 @@ use medveil_ledger::terms::{Epsilon, Terms};
 use medveil_ledger::vocabulary::StudyId;
 use medveil_ledger::{ContractId, Digest, Slug};
 use medveil_protocol::Record;
+use medveil_steward::command::plan_file::load_plan;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{

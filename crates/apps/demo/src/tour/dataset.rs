@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use medveil_commands::command::consortium::dataset::fingerprint;
-use medveil_commands::failure::Failure;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::{DatasetId, Slug};
 use medveil_protocol::Record;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, Step, Tour, organisation};
@@ -36,7 +36,7 @@ pub(super) fn registered(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             tour.wait(&what, REGISTERED, || tour.find::<Record<Dataset>>("regulator-1", &path))?;
         // Computes the fingerprint from the files, with the key that only the hospital has. It must
         // match the one on the ledger.
-        let key = medveil_commands::command::read_key(&folder.join(DATA_KEY))?;
+        let key = medveil_steward::command::read_key(&folder.join(DATA_KEY))?;
         let own = fingerprint(&[folder.join(PATIENTS).join(TABLE)], label, &key)?;
         let print = &found.value.fingerprint;
         let (root, count, level) = (own.root.to_string(), own.count, own.level);

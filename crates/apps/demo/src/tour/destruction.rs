@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::DestructionAttest;
 use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::{CustodyId, ObjectRef, ReleaseId};
 use medveil_protocol::{Attestation, List, Record};
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::consultation::CONSULTED;

@@ -6,7 +6,6 @@ use medveil_commands::command::consortium::job::fetch::fetch;
 use medveil_commands::command::consortium::job::submit::{Submitted, submit_association};
 use medveil_commands::command::consortium::job::{in_words, stage};
 use medveil_commands::command::consortium::output;
-use medveil_commands::failure::Failure;
 use medveil_genomics::{AssociationQuestion, TEMPLATE};
 use medveil_ledger::action::{ContractCountersign, ContractPublish, RequestVote};
 use medveil_ledger::answer_rules::{AnswerRules, Preset};
@@ -16,6 +15,7 @@ use medveil_ledger::terms::{ReleaseModel, Terms};
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
 use medveil_ledger::{ContractId, RequestId, Slug};
 use medveil_protocol::{Record, Study};
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::{

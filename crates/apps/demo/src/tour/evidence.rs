@@ -3,8 +3,8 @@
 use std::time::Instant;
 
 use medveil_commands::command::consortium::audit::Target;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::IntoFailure as _;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{Step, Tour};
@@ -25,7 +25,7 @@ pub(super) fn verified(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         let file = client.get_evidence(&format!("/api/v1/{path}"));
         let file = file.map_err(|error| error.failure(tour.console))?;
         let name = format!("{}.evidence", object.replace('/', "-"));
-        medveil_commands::command::write_new(&folder.join(&name), &file, true, false)?;
+        medveil_steward::command::write_new(&folder.join(&name), &file, true, false)?;
         // From here on no node is needed.
         let start = Instant::now();
         let reading = medveil_evidence::read(&file, &tour.genesis).map_err(|refused| {

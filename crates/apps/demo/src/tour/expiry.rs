@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::AccessRequest;
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_protocol::Record;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::consultation::{CONSULTED, Visit};

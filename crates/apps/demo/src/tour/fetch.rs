@@ -5,13 +5,13 @@ use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
 use medveil_commands::command::consortium::release_files::take;
-use medveil_commands::failure::Failure;
 use medveil_deid_core::receipt::Receipt;
 use medveil_ledger::state::access::Access;
 use medveil_ledger::state::release::Release;
 use medveil_node::custody::CustodyClient as _;
 use medveil_protocol::Record;
 use medveil_run as dataset;
+use medveil_steward::failure::Failure;
 use medveil_table::{Hints, Job};
 use serde_json::json;
 

@@ -1,8 +1,6 @@
 //! A research institute becomes a member. One organisation proposes it, and the others decide by
 //! vote.
 
-use medveil_commands::command::consortium::governance::number_of;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::refused;
 use medveil_ledger::Suite;
 use medveil_ledger::action::{GovernancePropose, GovernanceVote};
@@ -11,6 +9,8 @@ use medveil_ledger::role::Role;
 use medveil_ledger::state::organisation::{Organisation, OrganisationName};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_protocol::{ProposalRecord, Record, Transaction};
+use medveil_response::proposal_number;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, Step, Tour, height, organisation};
@@ -37,8 +37,8 @@ pub(super) fn admitted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let proposed = answer.id;
     let proposed =
         tour.get::<Transaction>(HOSPITALS[0], &format!("/api/v1/transactions/{proposed}"))?;
-    let number =
-        number_of(&proposed).ok_or_else(|| Failure::unusable("the proposal has no number"))?;
+    let number = proposal_number(&proposed)
+        .ok_or_else(|| Failure::unusable("the proposal has no number"))?;
     let mut votes = vec![HOSPITALS[0].to_owned()];
     let voters: Vec<String> =
         tour.cluster.members.iter().map(|member| member.organisation.clone()).collect();

@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 use medveil_commands::command::consortium::job::fetch::{answered, fetch};
 use medveil_commands::command::consortium::job::submit::{Submitted, submit};
 use medveil_commands::command::consortium::output;
-use medveil_commands::failure::Failure;
 use medveil_jobs::{CELL_KEY, Query, TEMPLATES};
 use medveil_ledger::action::{ContractCountersign, ContractPublish, RequestVote};
 use medveil_ledger::answer_rules::{AnswerPlan, AnswerRules, Preset};
@@ -13,6 +12,7 @@ use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::terms::{ReleaseModel, Terms};
 use medveil_ledger::{ContractId, Slug};
 use medveil_protocol::Record;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, contract, organisation, request};

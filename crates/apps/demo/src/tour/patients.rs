@@ -3,8 +3,6 @@
 
 use std::path::Path;
 
-use medveil_commands::command::random;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::refused;
 use medveil_commands::signer::Signer;
 use medveil_custodian::patients::{EnrolmentCode, tie};
@@ -16,6 +14,8 @@ use medveil_ledger::vocabulary::{
 use medveil_ledger::{AccountId, Digest, OrganisationId, SigningKey, Suite};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_protocol::Record;
+use medveil_steward::command::random;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::batch::{Order, carry_out};

@@ -5,11 +5,11 @@ use medveil_commands::command::consortium::proof::files::Paper as _;
 use medveil_commands::command::consortium::proof::hospital::Hospital;
 use medveil_commands::command::consortium::proof::records::Columns;
 use medveil_commands::command::consortium::proof::wallet::{prove, request_of};
-use medveil_commands::failure::Failure;
 use medveil_facts::{Condition, Holder, Record};
 use medveil_ledger::action::ProofVerify;
 use medveil_ledger::vocabulary::Purpose;
 use medveil_node::Folder;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, Step, Tour, height, organisation};

@@ -1,10 +1,10 @@
 //! Requests that the contract does not allow are refused. Each refusal is recorded with the name of
 //! the rule and the compared values.
 
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::RequestSubmit;
 use medveil_ledger::state::request::Ask;
 use medveil_ledger::vocabulary::{DataClass, Purpose};
+use medveil_steward::failure::Failure;
 use medveil_words::Text;
 use serde_json::{Value, json};
 

@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use medveil_commands::command::consortium::budget;
 use medveil_commands::command::consortium::release::percent;
-use medveil_commands::failure::Failure;
 use medveil_ledger::ReleaseId;
 use medveil_ledger::state::release::Release;
 use medveil_protocol::{Block, Record};
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE_NODE, Step, Tour, organisation};

@@ -1,12 +1,12 @@
 //! A request. After its committee has approved, every node decides it by the same rules.
 
 use medveil_commands::command::consortium::request::whole_query;
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::{RequestSubmit, RequestVote};
 use medveil_ledger::state::request::{Ask, Request, RequestStatus, Subject};
 use medveil_ledger::vocabulary::{DataClass, Purpose};
 use medveil_ledger::{ContractId, Digest, RequestId};
 use medveil_protocol::Record;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, height, set};

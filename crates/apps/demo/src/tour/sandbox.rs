@@ -1,6 +1,5 @@
 //! A cross-border transfer in a sandbox, which needs enrolment and the legal filings.
 
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::{
     ContractPublish, ExportFile, ExportReview, ExportSetRule, RequestSubmit, SandboxEnd,
     SandboxEnrol, SandboxOpen,
@@ -11,6 +10,7 @@ use medveil_ledger::state::sandbox::Finding;
 use medveil_ledger::terms::{ExportRule, Sandbox};
 use medveil_ledger::vocabulary::Condition;
 use medveil_ledger::{ContractId, Digest, Slug};
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, Step, Tour, contract, height, organisation, request, set};

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::{PaymentRecord, SettlementClose, SettlementPay, TariffSet};
 use medveil_ledger::fen::yuan;
 use medveil_ledger::state::book::Direction;
@@ -12,6 +11,7 @@ use medveil_ledger::state::tariff::Reward;
 use medveil_ledger::terms::Price;
 use medveil_ledger::{ContractId, Digest};
 use medveil_protocol::{Earnings, Record};
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, Step, Tour, height, organisation};

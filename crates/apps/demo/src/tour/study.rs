@@ -4,10 +4,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use medveil_commands::command::sample_visit::show_visit;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_report::Conclusion;
+use medveil_steward::command::sample_visit::show_visit;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_words::Text;
 use serde::Deserialize;
 

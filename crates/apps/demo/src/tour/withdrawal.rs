@@ -1,11 +1,11 @@
 //! A patient withdraws. From that block on, the release is refused, and the next version is made
 //! without the patient.
 
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::{AccessRequest, ConsentWithdraw};
 use medveil_ledger::state::release::Release;
 use medveil_ledger::{ConsentId, ObjectRef};
 use medveil_protocol::Record;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, height, organisation};

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{self, Write as _};
 use std::num::NonZeroUsize;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,17 +14,14 @@ use medveil_deid_core::needs::UnmetNeed;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_dicom as dicom;
-use medveil_errors::Coded;
 use medveil_fhir::FhirExecutor;
 use medveil_hl7 as hl7;
-use medveil_platform::private::StagedFile;
 use medveil_report::Document;
 use medveil_run::{self as dataset, DatasetError, Released, Request, Run, RunOptions};
 use medveil_schema::Schema;
 use medveil_table::{Hints, Job};
 use medveil_words::Language;
-use serde_json::{Value, json};
-use zeroize::Zeroizing;
+use serde_json::json;
 
 use super::{CROSSWALK, Deid, Input, REFUSED_REPORT, SETTINGS, STEWARD_REPORT, TRIAL_CHOICES};
 use crate::{
@@ -64,15 +60,13 @@ pub(super) fn scan(
 ) -> Result<Scan, Failed> {
     let progress = |bytes| _ = input.progress.fetch_add(bytes, Ordering::Relaxed);
     let job = Job { progress: &progress, ..job(input.reading.hints()?, cancelled) };
-    let scan = dataset::scan_without_copies(&input.resolved(), declared, Options::default(), &job)
+    let scan = dataset::scan_extract(&input.resolved(), declared, Options::default(), &job)
         .map_err(|error| input.failure(&error))?;
-    let (tables, kinds) = (scan.schema.tables(), &scan.detected_kinds);
-    let described = json!({ "files": scan.files, "schema": tables, "detected_kinds": kinds });
     Ok(Scan {
         skipped: scan.inputs.skipped,
         unreadable: scan.inputs.unreadable.into_iter().collect(),
         sources: scan.inputs.sources,
-        ..Scan::from_json(&described)
+        ..Scan::new(&json!(scan.files), &scan.schema)
     })
 }
 
@@ -117,7 +111,7 @@ pub(super) fn deidentify(
         fs::write(deid.path(name), document.to_html(deid.language)).map(|()| document)
     };
     let out = deid.path("release");
-    let outcome = dataset::deidentify_with_outcome(&request, &out, true, &job, &mut |_, _| Ok(()));
+    let outcome = dataset::deidentify_and_approve(&request, &out, true, &job, &mut |_, _| Ok(()));
     if let Some(need) = request
         .study
         .unmet_needs()
@@ -127,10 +121,11 @@ pub(super) fn deidentify(
         deid.unmet.get_or_init(|| need);
     }
     // A report explains a breach of the privacy models, but not an identifier that was left over.
-    if let Err(DatasetError::Refused { report, .. }) = &outcome
+    if let Err(DatasetError::Refused { report, measurement, .. }) = &outcome
         && (!report.reasons.is_empty() || report.files.iter().any(|file| !file.reasons.is_empty()))
     {
-        write_report(REFUSED_REPORT, Document::new(report, request.study))?;
+        let document = Document::new(report, request.study, measurement.as_deref());
+        write_report(REFUSED_REPORT, document)?;
     }
     let outcome = outcome.map_err(|error| input.failure(&error))?;
     let document = write_report(STEWARD_REPORT, outcome.document(request.study))?;
@@ -190,12 +185,12 @@ pub(crate) fn figures(released: &Released, document: &Document) -> Result<Figure
     serde_json::from_value(described).map_err(Failed::new)
 }
 
-pub(super) fn verify(receipt: &Path, cancelled: &AtomicBool) -> Result<Value, Failed> {
+pub(super) fn verify(receipt: &Path, cancelled: &AtomicBool) -> Result<(), Failed> {
     let result =
         dataset::verify(receipt, None, &job(Hints::default(), cancelled)).map_err(Failed::coded)?;
     match result.checks.iter().find_map(|check| check.difference.clone()) {
         Some(message) => Err(Failed { code: Some(1), message }),
-        None => Ok(json!({ "holds": result.holds() })),
+        None => Ok(()),
     }
 }
 
@@ -208,15 +203,6 @@ pub(super) fn check_plan(file: &Path) -> Result<(), Failed> {
     FhirExecutor::new(&plan, &study).map_err(Failed::coded)?;
     hl7::Executor::new(&plan, &study, None).map_err(Failed::coded)?;
     dicom::Executor::new(&plan, &study, 0).map(drop).map_err(Failed::coded)
-}
-
-pub(super) fn new_key(path: &Path) -> io::Result<()> {
-    let mut bytes = Zeroizing::new([0; 32]);
-    getrandom::fill(bytes.as_mut_slice()).map_err(io::Error::other)?;
-    let mut file = StagedFile::new_in(path.parent().unwrap_or(path))?;
-    file.write_all(MasterKey::from_bytes(*bytes).to_text().as_bytes())?;
-    file.as_file().sync_all()?;
-    file.persist_new(path)
 }
 
 fn read_plan(file: &Path) -> Result<Plan, Failed> {
@@ -242,6 +228,6 @@ impl Input {
     fn failure(&self, error: &DatasetError) -> Failed {
         let (failed, base) =
             (Failed::from_run(error), format!("{}{MAIN_SEPARATOR}", self.base.display()));
-        Failed { message: failed.to_message().map(|text| text.replace(&base, "")).into(), ..failed }
+        Failed { message: failed.message.map(|text| text.replace(&base, "")), ..failed }
     }
 }

@@ -1,6 +1,5 @@
-//! The operations behind the pages.
+//! The operations behind the pages. They call the library on blocking threads.
 
-mod commands;
 pub(crate) mod library;
 
 use std::path::{Path, PathBuf};
@@ -8,23 +7,13 @@ use std::sync::{Arc, OnceLock, atomic::AtomicU64};
 use std::{ffi::OsString, fs, io};
 
 use medveil_deid_core::{delivery::Exports, needs::UnmetNeed};
-use medveil_errors::Coded;
+use medveil_run::key_file;
 use medveil_schema::Schema;
 use medveil_words::Language;
-use serde_json::Value;
 
 pub(crate) use self::library::CancelOnDrop;
-use crate::tools::{Failed, Tools};
+use crate::tools::Failed;
 use crate::{reading::Reading, run::Output, scan::Scan, work::Folder};
-
-#[derive(Clone)]
-pub(crate) struct Backend {
-    /// Runs the consortium's commands, which the desk does not link.
-    pub(crate) tools: Arc<dyn Tools>,
-    /// Whether the library does the local work. Callers of [`serve`](crate::serve) expect their
-    /// `tools` to do it.
-    pub(crate) in_process: bool,
-}
 
 /// Files to read.
 #[derive(Clone)]
@@ -58,7 +47,7 @@ pub(crate) struct Deid {
     pub(crate) purpose: Option<String>,
     pub(crate) exports: Option<Exports>,
     pub(crate) earlier: Vec<PathBuf>,
-    /// Whether to write [`CROSSWALK`]. Only the library does.
+    /// Whether to write [`CROSSWALK`].
     pub(crate) lists_pseudonyms: bool,
     pub(crate) language: Language,
     /// Receives the need for which the run is refused.
@@ -98,51 +87,35 @@ pub(crate) const TRIAL_CHOICES: &str = "choices.json";
 pub(crate) const CROSSWALK: &str = "crosswalk.csv";
 pub(crate) const REFUSED_REPORT: &str = "refused.html";
 
-impl Backend {
-    pub(crate) async fn scan(&self, input: Input, schema: Schema) -> Result<Scan, Failed> {
-        if !self.in_process {
-            return commands::scan(&*self.tools, input, &schema).await;
-        }
-        library::spawn(move |cancelled| library::scan(&input, &schema, cancelled)).await
-    }
+pub(crate) async fn scan(input: Input, schema: Schema) -> Result<Scan, Failed> {
+    library::spawn(move |cancelled| library::scan(&input, &schema, cancelled)).await
+}
 
-    pub(crate) async fn deidentify(&self, input: Input, deid: Deid) -> Result<Output, Failed> {
-        if !self.in_process {
-            return commands::deidentify(&*self.tools, input, deid).await;
-        }
-        library::spawn(move |cancelled| library::deidentify(&input, &deid, cancelled)).await
-    }
+pub(crate) async fn deidentify(input: Input, deid: Deid) -> Result<Output, Failed> {
+    library::spawn(move |cancelled| library::deidentify(&input, &deid, cancelled)).await
+}
 
-    /// Checks `release` in this folder against its receipt. A mismatch is a failure.
-    pub(crate) async fn verify(&self, folder: &Path) -> Result<Value, Failed> {
-        if !self.in_process {
-            return commands::verify(&*self.tools, folder).await;
-        }
-        let receipt = folder.join("release/receipt.json");
-        library::spawn(move |cancelled| library::verify(&receipt, cancelled)).await
-    }
+/// Checks `release` in this folder against its receipt. A mismatch is a failure.
+pub(crate) async fn verify(folder: &Path) -> Result<(), Failed> {
+    let receipt = folder.join("release/receipt.json");
+    library::spawn(move |cancelled| library::verify(&receipt, cancelled)).await
+}
 
-    /// Checks `plan.toml` in this folder.
-    pub(crate) async fn check_plan(&self, folder: &Path) -> Result<(), Failed> {
-        if !self.in_process {
-            return commands::check_plan(&*self.tools, folder).await;
-        }
-        let file = folder.join("plan.toml");
-        library::spawn(move |_| library::check_plan(&file)).await
-    }
+/// Checks `plan.toml` in this folder.
+pub(crate) async fn check_plan(folder: &Path) -> Result<(), Failed> {
+    let file = folder.join("plan.toml");
+    library::spawn(move |_| library::check_plan(&file)).await
+}
 
-    /// Creates a key file, unless it exists.
-    pub(crate) async fn ensure_key(&self, folder: &Path, key: &Path) -> Result<(), Failed> {
-        let key = folder.join(key);
-        if key.exists() {
-            return Ok(());
-        }
-        let created = if self.in_process {
-            library::new_key(&key).map_err(|error| Failed::coded(error.located(key.display())))
-        } else {
-            commands::new_key(&*self.tools, folder, &key).await
-        };
+/// Creates a key file, unless it exists.
+pub(crate) fn ensure_key(folder: &Path, key: &Path) -> Result<(), Failed> {
+    let key = folder.join(key);
+    if key.exists() {
+        return Ok(());
+    }
+    match key_file::create(&key) {
         // Another job may have been faster.
-        created.or_else(|failed| key.exists().then_some(()).ok_or(failed))
+        Err(error) if !key.exists() => Err(Failed::coded(error)),
+        _ => Ok(()),
     }
 }

@@ -58,7 +58,7 @@ pub(super) async fn save(
 /// Merely opening a row needs no name, and leaves the dictionary as it is.
 fn has_answers(fields: &Fields, confirms: bool) -> bool {
     fields.0.iter().any(|(name, value)| match name.as_str() {
-        "keep" | "remove" | "0.ids" => true,
+        "keep" | "remove" => true,
         "shown" => confirms && !value.is_empty(),
         _ if name.starts_with(traits::PREFIX) => !value.is_empty(),
         _ => name.starts_with(row::PREFIX) && fields.changed(name).is_some(),
@@ -67,11 +67,7 @@ fn has_answers(fields: &Fields, confirms: bool) -> bool {
 
 fn apply(sheet: &Sheet, fields: &Fields, confirms: bool) -> Result<Schema, SheetError> {
     let mut edit = sheet.edit(fields.get("by"))?;
-    row::apply(sheet, &mut edit, row::PREFIX, fields, false)?;
-    // The released form has numbered rows.
-    for (prefix, _) in fields.rows("", "ids") {
-        row::apply(sheet, &mut edit, &prefix, fields, confirms)?;
-    }
+    row::apply(&mut edit, fields)?;
     for decision in ["keep", "remove"] {
         if let Some(id) = fields.find(decision) {
             edit.confirm(&decode(id), Choice::from_name(decision).as_slice())?;

@@ -38,7 +38,7 @@ struct SheetPage<'a> {
     attempt: &'a Attempt,
 }
 
-pub(super) async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
+async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
     page(&visitor, &work, &Attempt::default()).await
 }
@@ -56,7 +56,7 @@ pub(super) async fn page(
     };
 
     // The last sheet stands in while that of a changed list is read. The trial follows it.
-    let ((revision, draft), job) = (work.draft(), work.sheet(&visitor.desk.0.backend));
+    let ((revision, draft), job) = (work.draft(), work.sheet());
     let latest = match job.outcome(LIVE_TIMEOUT / 4).await.transpose() {
         Ok(latest) => latest,
         Err(failed) => return Ok(inventory::unreadable(visitor, work, &failed)),
@@ -102,7 +102,7 @@ fn shows_rows(visitor: &Visitor, offer: &Offer<'_>, draft: &Draft) -> bool {
     offer.variables.len() <= FEW_COLUMNS
         || visitor.parameters.contains_key("page")
         || offer.variables.iter().any(|variable| variable.column.is_confirmed_by_person())
-        || !draft.takes_list()
+        || draft.base.is_none()
 }
 
 fn sentences<'a>(offer: &Offer<'a>, trial: Option<&'a Trial>) -> Vec<Sentence<'a>> {
@@ -135,7 +135,7 @@ impl SheetPage<'_> {
             Vec::from_iter(offer.sheet.notes.iter().map(|it| look.text(it).replace('`', "")));
         let is_unexplained = self.rows.iter().any(|row| row.is_refused() && !row.entry.is_disputed);
         html! { div #sheet .sheet {
-            @if self.draft.takes_list() {
+            @if self.draft.base.is_some() {
                 section #offer aria-label=(look.say("The export", "导出的数据")) {
                     (needs::loader(look, work))
                     (picker::render(look, work, offer, scan))
@@ -177,11 +177,10 @@ impl SheetPage<'_> {
                     (look.say("Confirm patients and joins first.", "请先确认患者与关联。"))
                 } }
             }
-            @if self.draft.base.as_ref().is_none_or(|plan| !plan.infers_schema()) {
+            @if self.draft.base.is_none() {
                 p .notice { (look.say(
-                    "No plan that follows the source dictionary is chosen. The examples are those \
-                     of a cohort study.",
-                    "尚未选择采用源数据字典的方案，样例以队列研究为例。"
+                    "No purpose is chosen yet. The examples are those of a cohort study.",
+                    "尚未选择用途，样例以队列研究为例。"
                 )) }
             }
         }
@@ -214,7 +213,7 @@ impl SheetPage<'_> {
             input type="hidden" name="shown" value=(shown.join(" "));
             // Enter in a field presses the first button, which must not confirm the page.
             button hidden name="open" {}
-            @if !self.offer.list.is_limited && self.draft.takes_list() {
+            @if !self.offer.list.is_limited && self.draft.base.is_some() {
                 p #unlimited .note { (look.say(
                     "Every column leaves until you tick those that the study needs.",
                     "勾选研究所需的变量之前，所有列都会发布。"
@@ -276,7 +275,7 @@ impl SheetPage<'_> {
     /// The row that was asked for, or else the first that stops the release.
     fn edited(&self) -> Option<usize> {
         let asked = self.visitor.parameters.get("open").map(String::as_str);
-        let id = self.attempt.fields.find(&format!("{}ids", row::PREFIX)).or(asked).map(decode);
+        let id = self.attempt.fields.find(&format!("{}id", row::PREFIX)).or(asked).map(decode);
         let asked = self.rows.iter().position(|row| Some(&row.entry.id) == id.as_ref());
         asked.or_else(|| self.rows.iter().position(Sentence::is_refused))
     }

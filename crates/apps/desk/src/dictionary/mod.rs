@@ -6,10 +6,9 @@ mod answers;
 mod columns;
 mod details;
 mod exchange;
-mod legacy;
 mod meaning;
 mod row;
-pub(crate) mod rule;
+mod rule;
 mod sentence;
 mod tables;
 mod traits;
@@ -25,12 +24,11 @@ use medveil_words::Words;
 
 use crate::{
     Desk, Visitor,
-    backend::{Backend, Input, library},
+    backend::{self, Input, library},
     draft::Draft,
     failure::{self, FailurePage},
     form::Fields,
     parts::{Tone, mark},
-    plan::Plan,
     scan::Scan,
     tools::Failed,
     work::Work,
@@ -38,30 +36,24 @@ use crate::{
 
 pub(super) fn routes() -> Router<Desk> {
     let routes = tables::routes().merge(columns::routes()).merge(exchange::routes());
-    let routes = routes.merge(meaning::routes());
-    routes.merge(legacy::routes()).layer(DefaultBodyLimit::max(MAX_FORM_BYTES))
+    routes.merge(meaning::routes()).layer(DefaultBodyLimit::max(MAX_FORM_BYTES))
 }
 
 /// Reads the sheet for a draft. Until a purpose is chosen, it shows a cohort study's output.
-pub(crate) async fn read_sheet(
-    backend: Backend,
-    input: Input,
-    draft: Arc<Draft>,
-) -> Result<Sheet, Failed> {
-    inspect(backend, input, draft, Sheet::new).await
+pub(crate) async fn read_sheet(input: Input, draft: Arc<Draft>) -> Result<Sheet, Failed> {
+    inspect(input, draft, Sheet::new).await
 }
 
 pub(crate) async fn inspect<T: Send + 'static>(
-    backend: Backend,
     input: Input,
     draft: Arc<Draft>,
     read: library::Inspection<T>,
 ) -> Result<T, Failed> {
     // A list that the plan refuses must not lock the pages on which it is corrected.
     let plan = draft.plan().unwrap_or_else(|_| draft.base.as_deref().cloned());
-    let plan = match plan.filter(Plan::infers_schema) {
+    let plan = match plan {
         Some(plan) => {
-            backend.ensure_key(&input.base, &draft.key).await?;
+            backend::ensure_key(&input.base, &draft.key)?;
             plan.text()
         }
         None => builtin::text("research-cohort").expect("the plan is built in").to_owned(),
@@ -75,12 +67,11 @@ impl Visitor {
         &self,
         work: &Work,
     ) -> Result<(Arc<Scan>, Option<Arc<Sheet>>), Box<Response>> {
-        let backend = &self.desk.0.backend;
-        let scan = self.when_read(work, &work.scan(backend)).await?;
+        let scan = self.when_read(work, &work.scan()).await?;
         let sheet = match work.recent_sheet() {
             _ if !scan.has_tables() => None,
             Some(sheet) => Some(sheet),
-            None => Some(self.when_read(work, &work.sheet(backend)).await?),
+            None => Some(self.when_read(work, &work.sheet()).await?),
         };
         Ok((scan, sheet))
     }
@@ -93,7 +84,7 @@ impl Visitor {
     }
 
     pub(crate) async fn sheet(&self, work: &Work) -> Result<Arc<Sheet>, FailurePage> {
-        let job = work.sheet(&self.desk.0.backend);
+        let job = work.sheet();
         job.finished().await.map_err(|failed| self.failure(failed, Some(work)))
     }
 }

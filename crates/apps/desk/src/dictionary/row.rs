@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use medveil_identifiers::kind::{Class, Kind};
-use medveil_run::sheet::{Aspect, Choice, Edit, Entry, Facet, Sheet, SheetError};
+use medveil_run::sheet::{Aspect, Choice, Edit, Entry, Facet, SheetError};
 use medveil_web::Look;
 
 use super::{details::DetailFields, doubts, status_mark};
@@ -17,7 +17,7 @@ pub(super) fn fields(look: &Look, entry: &Entry, is_refused: bool, typed: &Field
     let finer = DetailFields { prefix: PREFIX, facets: &Facet::OF_COLUMNS, typed };
     let values = Vec::from_iter(entry.examples.iter().map(|example| example.input.as_str()));
     html! {
-        input type="hidden" name={ (PREFIX) "ids" } value=(encode(&entry.id));
+        input type="hidden" name={ (PREFIX) "id" } value=(encode(&entry.id));
         @if let Some(label) = &entry.label { p .note { bdi { (label) } } }
         p .note { (look.say("Examples: ", "样例：")) bdi { (values.join(" · ")) } }
         @if !is_refused && !entry.needs_answer { p { (doubts(look, &entry.doubts)) } }
@@ -114,38 +114,28 @@ fn group(look: &Look, meaning: Choice) -> (u8, &'static str) {
     }
 }
 
-/// Confirms the columns of a submitted row if it is corrected, or if the form `confirms` it. An
-/// undecided row stays open, and an unchanged confirmation keeps its author.
-pub(super) fn apply(
-    sheet: &Sheet,
-    edit: &mut Edit<'_>,
-    prefix: &str,
-    fields: &Fields,
-    confirms: bool,
-) -> Result<(), SheetError> {
-    let value = |name: &str| fields.get(&format!("{prefix}{name}"));
-    let changed = |name: &str| fields.changed(&format!("{prefix}{name}"));
-    if changed(Aspect::Leaves.name()) == Some("") {
+/// Confirms the column of the submitted row if it is corrected. An undecided row stays open, and an
+/// unchanged confirmation keeps its author.
+pub(super) fn apply(edit: &mut Edit<'_>, fields: &Fields) -> Result<(), SheetError> {
+    let value = |name: &str| fields.get(&format!("{PREFIX}{name}"));
+    let changed = |name: &str| fields.changed(&format!("{PREFIX}{name}"));
+    let id = decode(value("id"));
+    if id.is_empty() || changed(Aspect::Leaves.name()) == Some("") {
         return Ok(());
     }
     let names = || Aspect::ALL.iter().map(|aspect| aspect.name());
     let choices: Vec<Choice> = names().map(value).filter_map(Choice::from_name).collect();
-    let details = DetailFields { prefix, facets: &Facet::OF_COLUMNS, typed: fields }.changed()?;
-    let is_corrected =
-        !details.is_empty() || names().chain(["placeholders"]).any(|name| changed(name).is_some());
-    let is_decided = !value(Aspect::Leaves.name()).is_empty() || !value("bulk").is_empty();
-    let accepts = is_decided && confirms;
-    for id in value("ids").split_whitespace().map(decode) {
-        if is_corrected || accepts && sheet.entry(&id).is_none_or(|it| !it.status.is_confirmed()) {
-            edit.confirm_with(&id, &choices, &details)?;
-        }
-        if let Some(days) = changed("placeholders") {
-            let days = days.split([' ', ',', '，', '、']).filter(|day| !day.is_empty());
-            edit.set_placeholders(&id, &Vec::from_iter(days))?;
-        }
-        if let Some(reason) = changed("reason") {
-            edit.overrule(&id, reason)?;
-        }
+    let finer = DetailFields { prefix: PREFIX, facets: &Facet::OF_COLUMNS, typed: fields };
+    let details = finer.changed()?;
+    if !details.is_empty() || names().chain(["placeholders"]).any(|name| changed(name).is_some()) {
+        edit.confirm_with(&id, &choices, &details)?;
+    }
+    if let Some(days) = changed("placeholders") {
+        let days = days.split([' ', ',', '，', '、']).filter(|day| !day.is_empty());
+        edit.set_placeholders(&id, &Vec::from_iter(days))?;
+    }
+    if let Some(reason) = changed("reason") {
+        edit.overrule(&id, reason)?;
     }
     Ok(())
 }

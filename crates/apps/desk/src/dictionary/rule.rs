@@ -40,7 +40,7 @@ fn needed_box(look: &Look, plan: &Plan, column: &Column, at: usize) -> Markup {
 
 /// Applies only what the visitor changed. If another tab has corrected a column's kind, the action
 /// that this form still shows must not become an exception.
-pub(crate) fn apply(draft: &mut Draft, table: &Table, fields: &Fields) {
+pub(super) fn apply(draft: &mut Draft, table: &Table, fields: &Fields) {
     let Some(base) = draft.base.clone() else { return };
     for (at, column) in table.columns.iter().enumerate() {
         let field = |name: &str| fields.find(&format!("{at}.{name}"));

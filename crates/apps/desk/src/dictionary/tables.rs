@@ -256,9 +256,6 @@ async fn save(
             draft.dictionary = previous.or(saved).unwrap_or_default();
         }));
     }
-    if fields.find("by").is_none() {
-        return super::legacy::correct(&visitor, &work, &fields).await;
-    }
     let sheet = visitor.sheet(&work).await?;
     work.state().confirmer = fields.get("by").to_owned();
     let (dictionary, is_corrected) = match apply(&sheet, &fields).map_err(Failed::coded) {
@@ -315,12 +312,7 @@ fn apply(sheet: &Sheet, fields: &Fields) -> Result<(Schema, bool), SheetError> {
 }
 
 /// An empty `parent` removes the join. A table without a patient gets that of its new parent.
-pub(super) fn set_join(
-    sheet: &Sheet,
-    edit: &mut Edit<'_>,
-    id: &str,
-    parent: &str,
-) -> Result<(), SheetError> {
+fn set_join(sheet: &Sheet, edit: &mut Edit<'_>, id: &str, parent: &str) -> Result<(), SheetError> {
     edit.set_join(id, Some(parent).filter(|parent| !parent.is_empty()))?;
     let locate = |id: &str| {
         let header = &sheet.entry(id)?.header;

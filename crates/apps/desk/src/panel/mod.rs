@@ -19,7 +19,6 @@ use medveil_web::Look;
 
 use crate::{
     Desk, Visitor,
-    dictionary::rule,
     failure::FailurePage,
     form::{self, Fields},
     job::LIVE_TIMEOUT,
@@ -64,7 +63,6 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         _ => LIVE_TIMEOUT.saturating_sub(began.elapsed()),
     };
     let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
-    let sheet = sheet.filter(|_| run.plan.infers_schema());
     let mut trial = Trial::so_far(run, &scan, sheet.as_ref(), timeout).await;
     trial.estimate = estimate.filter(|_| trial.is_pending).and_then(|job| job.peek()?.ok());
     let offer = sheet.as_deref().map(|sheet| Offer::new(sheet, &trial.run.draft));
@@ -220,33 +218,24 @@ fn note_files_box(look: &Look, plan: &Plan) -> Markup {
     }
 }
 
-/// Sets k. The released form also has the rules for the columns of a table.
+/// Sets k, and whether note files are needed.
 async fn change(
     visitor: Visitor,
     Path(id): Path<u64>,
     Form(fields): Form<Fields>,
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
-    let scan = visitor.scan(&work).await?;
     let k = fields.get("k").parse().ok().filter(|k| (2..=MAX_K).contains(k));
     if k.is_none() && !fields.get("k").is_empty() {
         let error = message!("usage.invalid", "k must be 2 to {}", "k 须在 2 到 {} 之间", MAX_K);
         return Err(visitor.failure(Failed::coded(error), Some(&work)));
     }
-    let at = visitor.number("table");
-    let next = match fields.get("next") {
-        "release" => "/release".to_owned(),
-        _ => format!("/plan?table={at}"),
-    };
-    Ok(visitor.save(&work, &fields, &next, |draft| {
+    Ok(visitor.save(&work, &fields, "/plan", |draft| {
         if fields.find("k").is_some() {
             draft.k = k.filter(|_| k != draft.base.as_deref().and_then(Plan::group));
         }
         if let Some(value) = fields.changed(NOTE_FILES) {
             draft.needed.insert(NOTE_FILES.to_owned(), !value.is_empty());
-        }
-        if let Some(table) = scan.tables.get(at) {
-            rule::apply(draft, table, &fields);
         }
     }))
 }

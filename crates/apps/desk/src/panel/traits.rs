@@ -81,7 +81,7 @@ impl<'a> Trait<'a> {
                 Some(rules) => {
                     names.iter().all(|name| self.offer.obstacle(rules, name, &level).is_none())
                 }
-                // Earlier plans take no list.
+                // A plan that refuses the list leaves no choice.
                 None => level == Precision::Default,
             };
             levels.extend(is_allowed.then_some(level));
@@ -111,7 +111,7 @@ impl<'a> Trait<'a> {
                 return;
             }
         }
-        if let Some(level) = level.filter(|_| draft.takes_list()) {
+        if let Some(level) = level {
             let needs = self.names().into_iter().map(|name| (name.to_owned(), level.clone()));
             List::edit(draft, |list| list.variables.extend(needs));
         }

@@ -140,7 +140,7 @@ fn release(
     cancelled: &AtomicBool,
 ) -> Result<Value, Failed> {
     // Nobody is protected by this key, since nobody is in the data.
-    let codes = CodeTable::new("", [0; 32], Box::new(|_| Ok(()))).map_err(Failed::new)?;
+    let codes = CodeTable::new("", [0; 32], Box::new(|_| Ok(()))).map_err(Failed::coded)?;
     let key = MasterKey::from_bytes([0; 32]).with_codes(codes.for_a_trial());
     let now = chrono::Utc::now().timestamp().unsigned_abs();
     let request = Request {
@@ -213,6 +213,6 @@ mod tests {
             sex = { file = "sex.csv" }
         "#;
         let told = MadeUp::get().attempt(&Plan::read(PLAN).unwrap()).await.err().unwrap();
-        assert!(told.message.contains("cannot be read here"), "{told:?}");
+        assert!(told.message.to_string().contains("cannot be read here"), "{told:?}");
     }
 }

@@ -28,7 +28,7 @@ use serde_json::{Map, Value, json};
 
 use crate::{parts, tools::Failed};
 
-/// The action that turns on the schema stage. It is no action on a column.
+/// The action that decides about columns without a kind. It is no action on a column.
 const INFER: &str = "infer";
 
 /// A column of a table.
@@ -47,8 +47,6 @@ pub struct Column {
 pub struct Model {
     /// The name of its table in rules.
     pub table: String,
-    /// The kind that a plan without `infer` sees.
-    pub detected: Option<Kind>,
     pub is_key: bool,
     /// Whether another table has a column of this name and another kind.
     pub is_ambiguous: bool,
@@ -186,18 +184,10 @@ impl Plan {
         }
     }
 
-    /// Whether a run of this plan uses the schema.
-    pub fn infers_schema(&self) -> bool {
-        let infers = |action: &Value| name_of(action) == INFER && action[INFER]["rules"] != 2;
-        parts::items(&self.parsed["rule"]).iter().any(|rule| infers(&rule["action"]))
-    }
-
     /// The first rule that matches decides. As in a run, `infer` comes last wherever it stands.
     fn own_action(&self, column: &Column) -> Value {
-        let (kind, is_key) = match &column.model {
-            Some(model) if !self.infers_schema() => (model.detected, false),
-            model => (column.kind, model.as_ref().is_some_and(|model| model.is_key)),
-        };
+        let kind = column.kind;
+        let is_key = column.model.as_ref().is_some_and(|model| model.is_key);
         let Some(rule) = self.rules(column, kind).find(|rule| name_of(&rule["action"]) != INFER)
         else {
             let infer = self.rules(column, kind).next().filter(|_| kind.is_none());
@@ -432,13 +422,13 @@ mod tests {
     }
 
     #[test]
-    fn only_a_plan_with_infer_follows_the_schema() {
+    fn a_plan_follows_the_schema_with_or_without_infer() {
         let kind = Some(Kind::CnResidentId);
-        let key = modelled("sfz", kind, Model { detected: kind, is_key: true, ..Model::default() });
+        let key = modelled("sfz", kind, Model { is_key: true, ..Model::default() });
         let date = modelled("t0", Some(Kind::EventDate), Model::default());
         let actions = |plan| [&key, &date].map(|column| built_in(plan).action(column));
         assert_eq!(actions("hipaa-limited-data-set"), ["pseudonymize", "shift-date"]);
-        assert_eq!(actions("hipaa-limited-data-set@2"), [json!("redact"), Value::Null]);
+        assert_eq!(actions("hipaa-limited-data-set@2"), ["pseudonymize", "shift-date"]);
     }
 
     #[test]

@@ -240,7 +240,7 @@ async fn begin(
         let asked = state.publication.as_deref().map(Publication::unclassified).unwrap_or_default();
         let job = match node {
             Some(node) => add(&visitor, &fields, node, Snapshot { scan, draft, input }),
-            None => register::start(visitor.desk.0.backend.clone(), &fields, input),
+            None => register::start(Arc::clone(&visitor.desk.0.tools), &fields, input),
         };
         state.publication = Some(Arc::new(Publication { fields, job, asked }));
     }
@@ -248,7 +248,7 @@ async fn begin(
 }
 
 fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) -> Job<Value> {
-    let (options, tools) = (&visitor.desk.0.options, Arc::clone(&visitor.desk.0.backend.tools));
+    let (options, tools) = (&visitor.desk.0.options, Arc::clone(&visitor.desk.0.tools));
     let mut arguments = words(&["dataset", "add", "--json", "--lang", visitor.say("en", "zh")]);
     arguments.extend(description(visitor, fields));
     arguments.push(option("dir", &node));

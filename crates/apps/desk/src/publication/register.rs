@@ -1,6 +1,6 @@
 //! Registers a fingerprint with `dataset register`, for a desk away from the node's machine.
 
-use std::path::Path;
+use std::{path::Path, sync::Arc};
 
 use maud::{Markup, html};
 use medveil_web::Look;
@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::{next_steps, option};
 use crate::{
-    backend::{Backend, Input},
+    backend::{self, Input},
     fetch::NODE,
     form::Fields,
     job::Job,
@@ -16,6 +16,7 @@ use crate::{
     release::place,
     sample::words,
     scan::Scan,
+    tools::Tools,
     work::{Work, json},
 };
 
@@ -61,7 +62,7 @@ pub(super) fn form(look: &Look, work: &Work, typed: &Fields) -> Markup {
     }
 }
 
-pub(super) fn start(backend: Backend, fields: &Fields, input: Input) -> Job<Value> {
+pub(super) fn start(tools: Arc<dyn Tools>, fields: &Fields, input: Input) -> Job<Value> {
     let key = place(fields.get("key"));
     let mut arguments = words(&["dataset", "register", "--json"]);
     arguments.extend([
@@ -72,8 +73,8 @@ pub(super) fn start(backend: Backend, fields: &Fields, input: Input) -> Job<Valu
     ]);
     arguments.extend(input.arguments());
     Job::start(async move {
-        backend.ensure_key(&input.base, &key).await?;
-        json(&backend.tools.run(&input.base, arguments).await?)
+        backend::ensure_key(&input.base, &key)?;
+        json(&tools.run(&input.base, arguments).await?)
     })
 }
 

@@ -286,7 +286,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let studies = Studies::new(folder.path().to_owned());
         let draft = save(&studies);
-        let error = || studies.find(&draft.key, &draft.study()).err().unwrap().message;
+        let error = || studies.find(&draft.key, &draft.study()).err().unwrap().message.to_string();
         assert!(error().contains("is missing"));
         fs::write(studies.path(&studies.saved()[0].0), "{").unwrap();
         assert!(error().contains("damaged"));

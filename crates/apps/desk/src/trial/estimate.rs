@@ -103,7 +103,7 @@ impl Estimate {
         let hints = Hints { clean: true, ..Dialect::plain(b',', true).hints() };
         let job = job(hints, cancelled);
         let outcome =
-            medveil_run::deidentify_with_outcome(&request, &out, true, &job, &mut |_, _| Ok(()))
+            medveil_run::deidentify_and_approve(&request, &out, true, &job, &mut |_, _| Ok(()))
                 .map_err(Failed::coded)?;
         let figures = library::figures(&outcome.released, &outcome.document(request.study))?;
 

@@ -161,7 +161,7 @@ class Checks:
             if check.get("difference"):
                 lines.append(f"        {check['difference']}")
         if self.repeated_by:
-            lines.append(f"not repeated: that needs the rules of {self.repeated_by}")
+            lines.append(f"not repeated: verify the release with {self.repeated_by}, which made it")
         return "\n".join(lines)
 
 

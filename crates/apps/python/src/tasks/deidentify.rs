@@ -104,7 +104,7 @@ impl Run for Deidentify {
         }
         let deliver = &mut |_: &_, _: &_| Ok(());
         let outcome =
-            dataset::deidentify_with_outcome(&request, &self.out, self.overwrite, &job, deliver)?;
+            dataset::deidentify_and_approve(&request, &self.out, self.overwrite, &job, deliver)?;
         let released = &outcome.released;
         let notes = released
             .notes

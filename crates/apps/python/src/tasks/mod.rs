@@ -22,7 +22,6 @@ use medveil_table::{Encoding, Hints, Job};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use zeroize::Zeroizing;
 
 use crate::fault::Fault;
 use crate::inputs::Inputs;
@@ -109,15 +108,6 @@ impl Reading {
 
 fn cores() -> NonZeroUsize {
     std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN)
-}
-
-/// Random bytes from the operating system.
-pub fn random() -> Result<Zeroizing<[u8; 32]>, Fault> {
-    let mut bytes = Zeroizing::new([0; 32]);
-    getrandom::fill(bytes.as_mut_slice()).map_err(|error| {
-        Fault::data(format!("the system's random number generator failed: {error}"))
-    })?;
-    Ok(bytes)
 }
 
 fn seed(text: &str) -> Result<[u8; 32], Fault> {

@@ -27,7 +27,7 @@ impl Run for Scan {
         let thoroughness = if self.full { Thoroughness::Full } else { Thoroughness::Sample };
         let options = Options { thoroughness, ..Options::default() };
         let (declared, job) = (declared(self.schema.as_deref())?, self.reading.job(cancelled)?);
-        let extract = dataset::scan_without_copies(inputs.paths(), &declared, options, &job)?;
+        let extract = dataset::scan_extract(inputs.paths(), &declared, options, &job)?;
         let plan =
             draft_extract_plan(&extract.tables(), ReleaseModel::Controlled, &BTreeMap::new());
         let joins = extract.joins.iter().map(|join| {
@@ -43,8 +43,10 @@ impl Run for Scan {
             .filter_map(|column| column.kind)
             .map(|kind| (kind.name(), json!({ "title": kind.title().en, "class": kind.class() })))
             .collect();
+        let unreadable = extract.inputs.unreadable.iter();
+        let unreadable: Vec<_> = unreadable.map(|(file, why)| (file, why.to_string())).collect();
         Ok(json!({
-            "files": files, "kinds": kinds, "plan": plan, "unreadable": extract.inputs.unreadable,
+            "files": files, "kinds": kinds, "plan": plan, "unreadable": unreadable,
             "schema": extract.schema.to_toml(), "joins": joins.collect::<Vec<_>>(),
         }))
     }

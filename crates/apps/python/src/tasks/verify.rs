@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::receipt::{Receipt, repeats};
 use medveil_run::key_file;
-use medveil_run::{self as dataset, Rerun};
+use medveil_run::{self as dataset, Rerun, Verification};
 use medveil_table::ParquetDescription;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -30,15 +30,18 @@ pub(super) struct Verify {
 }
 
 impl Verify {
-    /// What Spark's tasks need to repeat the run.
-    fn brief(&self, rerun: &Rerun<'_>) -> Result<Brief, Fault> {
+    fn receipt(&self) -> Result<Receipt, Fault> {
         let text = std::fs::read_to_string(&self.receipt).map_err(Fault::coded)?;
-        let receipt = Receipt::parse(&text).map_err(Fault::coded)?;
+        Receipt::parse(&text).map_err(Fault::coded)
+    }
+
+    /// What Spark's tasks need to repeat the run.
+    fn brief(receipt: &Receipt, rerun: &Rerun<'_>) -> Result<Brief, Fault> {
         let mut formats = receipt.files.iter().map(|file| ParquetDescription::parse(&file.format));
-        if !repeats(&receipt.engine) || !formats.all(|format| format.by_value) {
+        if !formats.all(|format| format.by_value) {
             return Err(Fault::data(
-                "Spark repeats only runs of this version on Parquet or data frames; repeat this \
-                 one with `medveil.verify`",
+                "Spark repeats only runs on Parquet or data frames; repeat this one with \
+                 `medveil.verify`",
             ));
         }
         let Rerun { key, seed, folder, .. } = *rerun;
@@ -61,13 +64,21 @@ impl Run for Verify {
             folder: self.folder.as_deref(),
             earlier: &self.earlier,
         });
-        if let Some((cluster, rerun)) = inputs.cluster.as_ref().zip(rerun.as_ref()) {
-            cluster.tell(self.brief(rerun)?);
-        }
         let job = self.reading.job(cancelled)?;
-        let result = dataset::verify(&self.receipt, rerun.as_ref(), &job)?;
-        Ok(json!({
-            "holds": result.verdict(), "checks": result.checks, "repeated_by": result.repeated_by,
-        }))
+        if let Some((cluster, rerun)) = inputs.cluster.as_ref().zip(rerun.as_ref()) {
+            let receipt = self.receipt()?;
+            // Workers cannot repeat another engine's run, so only the files are checked.
+            if !repeats(&receipt.engine) {
+                let mut result = dataset::verify(&self.receipt, None, &job)?;
+                result.repeated_by = Some(receipt.engine);
+                return Ok(answer(&result));
+            }
+            cluster.tell(Self::brief(&receipt, rerun)?);
+        }
+        Ok(answer(&dataset::verify(&self.receipt, rerun.as_ref(), &job)?))
     }
+}
+
+fn answer(result: &Verification) -> Value {
+    json!({ "holds": result.verdict(), "checks": result.checks, "repeated_by": result.repeated_by })
 }

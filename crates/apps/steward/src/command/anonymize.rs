@@ -18,9 +18,10 @@ use serde_json::{Map, Value, json};
 
 use super::{age_day, job, total_size, write_new};
 use crate::args::AnonymizeArgs;
-use crate::console::{Console, interruptible};
+use crate::console::Console;
 use crate::failure::Failure;
 use crate::resources::Resources;
+use crate::signals::interruptible;
 
 /// The memory for grouped tables, in addition to the tuples of the table.
 const TABLES_MEMORY: usize = 256 << 20;

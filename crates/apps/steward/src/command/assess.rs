@@ -10,9 +10,10 @@ use serde_json::json;
 
 use super::{job, total_size};
 use crate::args::{AssessArgs, ReleaseModelArg};
-use crate::console::{Console, interruptible};
+use crate::console::Console;
 use crate::failure::Failure;
 use crate::resources::Resources;
+use crate::signals::interruptible;
 
 /// Measures the risk of a table without changing it.
 pub fn run(args: &AssessArgs, console: &Console) -> Result<(), Failure> {

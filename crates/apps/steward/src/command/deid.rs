@@ -17,7 +17,7 @@ use medveil_deid_core::study::Study;
 use medveil_errors::{Coded as _, Message, message};
 use medveil_report::{Document, Report, Sharing, Warning, counted};
 use medveil_run::{
-    self as dataset, DatasetError, Format, Released, Request, Run, RunOptions, RunOutcome, Stage,
+    self as dataset, DatasetError, Released, Request, Run, RunOptions, RunOutcome, Stage,
 };
 use serde_json::json;
 
@@ -27,11 +27,12 @@ use super::steward_files::{StewardFiles, beside_release};
 use super::{column_lists, extract_summary, image_review, next_command};
 use super::{job, known, read_key, total_size, write_new};
 use crate::args::DeidArgs;
-use crate::console::{Console, interruptible, wrap};
+use crate::console::{Console, wrap};
 use crate::database;
 use crate::extension::Extension;
 use crate::failure::Failure;
 use crate::resources::Resources;
+use crate::signals::interruptible;
 
 /// Finds mistakes in the arguments that show without the data.
 ///
@@ -92,7 +93,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
         steward_files.reserve(&outcome.document(study), sheet)?;
         if args.by_patient {
             dataset::group_images_by_patient(receipt, folder).map_err(|error| {
-                String::from(message!(error, "--by-patient: {error}", "--by-patient：{error}"))
+                message!(error, "--by-patient: {error}", "--by-patient：{error}")
             })?;
         }
         let piped = match (args.stdout, &receipt.files[..]) {
@@ -104,17 +105,16 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
                     "--stdout is for one file, and the release has {}",
                     "--stdout 只适用于单个文件，而发布包有 {} 个",
                     files.len()
-                )
-                .into());
+                ));
             }
         };
         if let Some(target) = &target {
             target.write(receipt, folder, args.overwrite)?;
         }
         piped.map_or(Ok(()), |path| {
-            console.copy(&path).map_err(|error| {
-                message!(error, "standard output: {error}", "标准输出：{error}").into()
-            })
+            console
+                .copy(&path)
+                .map_err(|error| message!(error, "standard output: {error}", "标准输出：{error}"))
         })
     };
     let job = job(&args.run, &cancelled, &progress);
@@ -122,8 +122,9 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
         dataset::deidentify_and_approve(&request, &args.out, args.overwrite, &job, &mut deliver);
     bar.finish_and_clear();
     let outcome = match outcome {
-        Err(DatasetError::Refused { reasons, report }) => {
-            return Err(refused(&reasons, &report, study, args, console));
+        Err(DatasetError::Refused { reasons, report, measurement }) => {
+            let document = || Document::new(&report, study, measurement.as_deref());
+            return Err(refused(&reasons, &report, document, args, console));
         }
         other => other?,
     };
@@ -138,12 +139,12 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
             "out": args.out,
             "plan": plan.head.name,
             "plan_version": plan.head.version,
-            "plan_sha256": hex(&receipt.plan_sha256),
+            "plan_sha256": hex::encode(receipt.plan_sha256),
             "study": study.id(),
             "delivery": delivery,
             "day": receipt.day,
             "files": figures.files,
-            "output_root": hex(&receipt.output_root),
+            "output_root": hex::encode(receipt.output_root),
             "risk": figures.risk,
             "linked": receipt.linked,
             "earlier": receipt.earlier,
@@ -210,7 +211,7 @@ impl<L: Args> Success<'_, L> {
         if args.verbose {
             details(document, plan, study, console);
         }
-        warnings(released, plan, document.draft, console);
+        warnings(released, document.draft, console);
         extract_summary::conclusion(document, &released.report, console);
         places(args, files, console);
         next_step(document, args, console);
@@ -334,14 +335,15 @@ fn begin_explanation(args: &DeidArgs<impl Args>) -> Result<Option<Explanation>, 
 /// Reports that nothing is released. The report on the refused release shows where the risk lies,
 /// so that the plan can be changed.
 fn refused(
-    reasons: &[String],
+    reasons: &[Message],
     report: &Report,
-    study: &Study,
+    document: impl FnOnce() -> Document,
     args: &DeidArgs<impl Args>,
     console: &Console,
 ) -> Failure {
     let mut message = console.text("the release is refused", "拒绝发布").to_owned();
     for reason in reasons {
+        let reason = reason.in_language(console.language());
         message += "\n  ";
         // Only the refusal for open questions comes before any file is read to its end.
         match report.files.is_empty() {
@@ -369,7 +371,7 @@ fn refused(
             );
         }
         Some(path) => {
-            let html = Document::new(report, study).to_html(console.language());
+            let html = document().to_html(console.language());
             match write_new(path, html.as_bytes(), args.overwrite, false) {
                 Err(failure) => return failure,
                 Ok(()) => {
@@ -417,7 +419,7 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
 }
 
 /// Prints what the steward must look at.
-fn warnings(released: &Released, plan: &Plan, is_draft: bool, console: &Console) {
+fn warnings(released: &Released, is_draft: bool, console: &Console) {
     let mut lines = urgent(&released.report, console);
     lines.extend(extract_summary::attention(&released.report, console));
     lines.extend(extract_summary::remarks(released, console));
@@ -429,16 +431,6 @@ fn warnings(released: &Released, plan: &Plan, is_draft: bool, console: &Console)
             "：名称疑似含个人信息且会保留：请重命名文件或工作表后再运行",
         );
         lines.push(format!("{}{advice}", file.path));
-    }
-    let formats = released.receipt.files.iter().map(|file| Format::described(&file.format));
-    if !plan.infers_schema()
-        && formats.flatten().any(|format| format.facts().is_named_after_patients)
-    {
-        let advice = console.text(
-            "file names are kept: if they name patients, rename the inputs and run again",
-            "文件名保持不变：若其中含患者姓名或标识，请先重命名输入文件再运行",
-        );
-        lines.push(advice.to_owned());
     }
     lines.extend(extract_summary::unsettled(&released.report, is_draft, console));
     if !lines.is_empty() {
@@ -510,8 +502,4 @@ fn idle_rules(rules: &[usize], plan: &Plan, console: &Console) {
     if let Some(more) = extract_summary::more(rules.len().saturating_sub(FEW), console) {
         console.warn(format_args!("  {more}"));
     }
-}
-
-fn hex(hash: &[u8; 32]) -> String {
-    hash.iter().map(|byte| format!("{byte:02x}")).collect()
 }

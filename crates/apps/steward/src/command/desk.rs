@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use medveil_desk::{Options, serve_in_process, tools::Program};
+use medveil_desk::{Options, serve, tools::Program};
 use medveil_platform::desktop;
 
 use crate::args::DeskArgs;
@@ -30,7 +30,7 @@ pub fn run<E: Extension>(args: &DeskArgs, console: &Console) -> Result<(), Failu
         }
     };
     let port = args.port.unwrap_or(0);
-    serve_in_process(port, Arc::new(Program::new(program)), options::<E>(args, console)?, ready)
+    serve(port, Arc::new(Program::new(program)), options::<E>(args, console)?, ready)
         .map_err(|error| Failure::unusable(format!("127.0.0.1:{port}: {error}")))
 }
 

@@ -59,7 +59,7 @@ fn show(name: &str, json: bool, console: &Console) -> Result<(), Failure> {
     if json {
         return console.json(&load_plan(name)?.to_json());
     }
-    console.print(medveil_deid_core::rules::stating_rules(text).trim_end())
+    console.print(text.trim_end())
 }
 
 fn check(file: &Path, json: bool, console: &Console) -> Result<(), Failure> {
@@ -88,7 +88,7 @@ fn check(file: &Path, json: bool, console: &Console) -> Result<(), Failure> {
         );
         console.note(format_args!("{place}: {said}"));
     }
-    let digest: String = plan.digest().iter().map(|byte| format!("{byte:02x}")).collect();
+    let digest = hex::encode(plan.digest());
     if json {
         return console.json(
             &json!({ "name": plan.head.name, "rules": plan.rules.len(), "plan_sha256": digest }),

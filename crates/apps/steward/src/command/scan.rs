@@ -15,9 +15,10 @@ use serde_json::{Value, json};
 
 use super::{age_day, job, total_size, write_new};
 use crate::args::ScanArgs;
-use crate::console::{Console, interruptible};
+use crate::console::Console;
 use crate::failure::Failure;
 use crate::resources::Resources;
+use crate::signals::interruptible;
 
 const STAGES: [(&str, &str); 3] = [
     ("opening the files", "打开文件"),
@@ -38,7 +39,7 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
     let options = Options { thoroughness, ..Options::default() };
     let job = job(&args.run, &cancelled, &progress);
     let declared = super::plan_file::load_schema(args.schema.as_deref())?;
-    let extract = dataset::scan_without_copies(&args.inputs, &declared, options, &job)?;
+    let extract = dataset::scan_extract(&args.inputs, &declared, options, &job)?;
     bar.suspend(|| super::left_out::print_unscanned(&extract.inputs, console));
     let scanned = &extract.files;
     let kinds = kinds(scanned);
@@ -77,9 +78,9 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
     if args.json {
         let mut found = json!({ "files": scanned, "resources": Resources::since(start) });
         found["skipped"] = json!(extract.inputs.skipped);
-        found["unreadable"] = extract.inputs.unreadable.iter().cloned().collect();
+        let unreadable = extract.inputs.unreadable.iter();
+        found["unreadable"] = unreadable.map(|(file, reason)| (file, reason.to_string())).collect();
         found["schema"] = json!(extract.schema.tables());
-        found["detected_kinds"] = json!(extract.detected_kinds);
         if args.write_hierarchies.is_some() {
             found["hierarchies"] = json!(written);
         }

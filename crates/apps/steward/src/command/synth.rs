@@ -20,8 +20,7 @@ pub fn run(args: &SynthArgs, console: &Console) -> Result<(), Failure> {
         .filter(|_| !args.split)
         .map(|name| name.parse::<Format>().map_err(Failure::unusable))
         .collect::<Result<Vec<_>, _>>()?;
-    let stage = Stage::recognising(&args.out, &[], args.overwrite, &medveil_synth::is_output);
-    let stage = stage.map_err(Failure::unusable)?;
+    let stage = Stage::new(&args.out, &[], args.overwrite).map_err(Failure::unusable)?;
     let hospital = Hospital::new(args.seed).with_english_values(args.english);
     let bar = console.progress(0);
     bar.set_length(args.patients * formats.len() as u64);

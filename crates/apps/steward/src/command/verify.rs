@@ -3,7 +3,7 @@
 use std::io::IsTerminal as _;
 use std::time::Instant;
 
-use medveil_errors::{message, recall};
+use medveil_errors::message;
 use medveil_run::key_file;
 use medveil_run::{self as dataset, Check, Rerun, Verification};
 use serde::Serialize;
@@ -11,9 +11,10 @@ use serde_json::json;
 
 use super::{extract_summary, job};
 use crate::args::VerifyArgs;
-use crate::console::{Console, fit, interruptible};
+use crate::console::{Console, fit};
 use crate::failure::{Failure, JsonError};
 use crate::resources::Resources;
+use crate::signals::interruptible;
 
 /// Checks a receipt, and prints the result. If a check does not hold, the exit code is 1. If
 /// only another version can repeat the run, it is 3.
@@ -39,21 +40,21 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
         None => console.text("checking the files", "正在核对文件"),
     });
     let job = job(&args.run, &cancelled, &progress);
-    let verified = dataset::verify_and_measure(&args.file, rerun.as_ref(), &job);
+    let verified = dataset::verify(&args.file, rerun.as_ref(), &job);
     spinner.finish_and_clear();
-    let (result, conclusion) = verified?;
+    let result = verified?;
     let verdict = verdict(&result);
     if args.json {
-        let error = |difference: &str| JsonError::new(&recall(difference), console.language());
+        let error = |difference| JsonError::new(difference, console.language());
         let checks = result
             .checks
             .iter()
-            .map(|check| JsonCheck { check, error: check.difference.as_deref().map(error) });
+            .map(|check| JsonCheck { check, error: check.difference.as_ref().map(error) });
         let mut printed = json!({
             "holds": result.verdict(), "checks": checks.collect::<Vec<_>>(),
             "repeated_by": result.repeated_by, "resources": Resources::since(start),
         });
-        if let Some(conclusion) = &conclusion {
+        if let Some(conclusion) = &result.conclusion {
             printed["conclusion"] = json!(conclusion);
         }
         if let Err(failure) = &verdict {
@@ -61,7 +62,7 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
         }
         console.json(&printed)?;
     } else {
-        if let Some(conclusion) = &conclusion {
+        if let Some(conclusion) = &result.conclusion {
             extract_summary::grades(conclusion, console);
             console.wrapped(conclusion.headline().in_language(console.language()));
             extract_summary::findings(conclusion, console);
@@ -79,7 +80,7 @@ fn print(result: &Verification, is_repeated: bool, console: &Console) -> Result<
         let (mark, title) = (console.text("FAILED", "不成立"), check.title());
         let mut text = format!("{mark}  {}", title.in_language(console.language()));
         if let Some(difference) = &check.difference {
-            text += &format!("\n        {}", console.translate(difference));
+            text += &format!("\n        {}", difference.in_language(console.language()));
         }
         console.print(fit(text, is_terminal))?;
     }
@@ -117,10 +118,9 @@ fn verdict(result: &Verification) -> Result<(), Failure> {
             3,
             message!(
                 "verify.other_version",
-                "the files match the receipt, but this version does not reproduce the release: it \
-                 was made under the rules of {engine}; verify it with that version",
-                "文件与回执一致，但当前版本无法重现此发布：它依 {engine} 的规则生成，\
-                 请用该版本核验"
+                "the files match the receipt, but this program cannot repeat a run of {engine}; \
+                 verify the release with that version",
+                "文件与回执一致，但本程序无法重现 {engine} 的运行；请用该版本核验此发布包"
             ),
         )),
         _ => Err(Failure::refusal(message!(

@@ -7,7 +7,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use medveil_deid_core::assess::RecipientError;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::utility::WorkloadError;
-use medveil_errors::{Coded, Message, phrase, recall};
+use medveil_errors::{Coded, Message, phrase};
 use medveil_run::UnknownFormat;
 use medveil_table::UnknownTimeZone;
 
@@ -71,11 +71,12 @@ fn cause(error: &(dyn Error + 'static)) -> Message {
     }
     error
         .downcast_ref()
-        .map(UnknownFormat::to_message)
+        .map(Message::clone)
+        .or_else(|| error.downcast_ref().map(UnknownFormat::to_message))
         .or_else(|| error.downcast_ref().map(RecipientError::to_message))
         .or_else(|| error.downcast_ref().map(WorkloadError::to_message))
         .or_else(|| error.downcast_ref().map(UnknownTimeZone::to_message))
-        .unwrap_or_else(|| recall(&error.to_string()))
+        .unwrap_or_else(|| Message::verbatim(error))
 }
 
 #[cfg(test)]

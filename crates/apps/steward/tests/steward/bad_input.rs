@@ -165,7 +165,9 @@ fn columns_without_a_name_of_their_own_are_given_one_and_data_are_no_names() {
         "110101199003071234,2020-01-01,3\n110101199003071235,2020-01-01,3\n",
         &["row 1", "--no-header"],
     );
-    refuses("t.csv", format!("day,num\n2020-01-01,{MARK}\n"), &["no column is called `pid`"]);
+    let home = self::home();
+    home.write("t.csv", format!("day,num\n2020-01-01,{MARK}\n"));
+    unusable(&home, &home.run(&args), &["no column is called `pid`"]);
 }
 
 #[test]

@@ -41,6 +41,26 @@ match = { fhir = "nodesByType('Reference').reference" }
 action = "pseudonymize"
 
 [[rule]]
+match = { fhir = "Patient.identifier" }
+action = "redact"
+
+[[rule]]
+match = { fhir = "nodesByType('HumanName')" }
+action = "redact"
+
+[[rule]]
+match = { fhir = "nodesByType('ContactPoint')" }
+action = "redact"
+
+[[rule]]
+match = { fhir = "nodesByType('Address')" }
+action = "redact"
+
+[[rule]]
+match = { fhir = "Condition.note" }
+action = "redact"
+
+[[rule]]
 match = { fhir = "Patient.birthDate" }
 action = "shift-date"
 
@@ -125,14 +145,6 @@ impl Home {
     pub fn deid(&self, inputs: &[&str], study: &str, out: &str) -> Said {
         let options = ["--plan", "plan.toml", "--key", "k.key", "--study", study, "--out", out];
         self.ok(&[&["deid"], inputs, &options].concat())
-    }
-
-    /// Unpacks an archive from `tests/stored` of a crate in `crates/apps`.
-    pub fn unpack(&self, app: &str, name: &str) {
-        let archive = format!("{}/../{app}/tests/stored/{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
-        let status =
-            Command::new("tar").arg("-xzf").arg(archive).current_dir(self.path("")).status();
-        assert!(status.unwrap().success());
     }
 
     /// The names of all entries in the folder, sorted.

@@ -283,7 +283,6 @@ fn a_need_that_cannot_be_met_stops_the_run_with_its_cause() {
         (COHORT, "calender = 'day'", "age", "did you mean `calendar`"),
         ("gbt-37964-controlled", "calendar = 'month'", "age", "ask for `interval`"),
         ("hipaa-safe-harbor", "calendar = 'day'", "age", "at the hospital"),
-        ("research-cohort@5", "", "age", "a current built-in plan"),
     ] {
         assert_stops(&home, plan, &list(head, &[variable]), cause);
     }

@@ -58,20 +58,11 @@ fn a_key_or_an_input_is_not_replaced_by_an_output_file() {
 }
 
 #[test]
-fn output_of_version_0_2_is_replaced_although_it_has_no_list() {
+fn raw_notes_are_never_taken_for_output() {
     let home = Home::new();
     std::fs::create_dir(home.path("notes")).unwrap();
     home.write("notes/a.txt", "Cough for three days.\n");
     home.write("notes/b.txt", "Write to jane.doe@example.org tomorrow.\n");
-    for (line, out) in [
-        ("synth --patients 2 --seed 1 --formats csv,fhir,hl7v2,dicom,ultrasound,notes", "raw"),
-        ("clean-text notes", "clean"),
-    ] {
-        let line = format!("{line} --out {out}");
-        run(&home, &line, 0);
-        std::fs::remove_file(home.path(out).join(".medveil-files")).unwrap();
-        run(&home, &line, 0);
-    }
     // Neither the input nor another raw note of the same name is output.
     run(&home, "clean-text notes --out notes", 2);
     assert!(!home.path("notes/.medveil-files").exists());

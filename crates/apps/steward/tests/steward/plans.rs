@@ -130,6 +130,13 @@ fn an_imported_configuration_is_a_plan_that_runs() {
         "--out",
         "out",
     ];
+    // The configuration leaves the patient's numbers in place.
+    let said = home.run(&args);
+    assert!(said.code == Some(1) && said.stderr.contains("(patient-id)"), "{}", said.all());
+    let rules = ["identifier", "telecom", "address", "contact"]
+        .map(|name| format!("[[rule]]\nmatch.fhir = 'Patient.{name}'\naction = 'redact'\n\n"));
+    let plan = home.text("imported.toml").replacen("[[rule]]", &(rules.concat() + "[[rule]]"), 1);
+    home.write("imported.toml", plan);
     home.ok(&args);
     let patients = home.text("out/Patient.ndjson");
     assert!(!patients.contains("\"family\"") && !patients.contains("\"id\":\"P0"));
@@ -203,7 +210,15 @@ fn a_plan_name_means_the_version_of_the_study_and_a_change_is_told() {
     assert_eq!(release("hipaa-limited-data-set", "b")["plan_version"], 2);
     assert_eq!(home.text("b/visits.csv"), home.text("a/visits.csv"));
     let warnings = release("hipaa-limited-data-set@4", "c")["warnings"].to_string();
-    assert!(warnings.contains("study-differs") && warnings.contains("visits.visit_id"));
-    assert!(home.text("c.steward.html").contains("releases under the plan"));
-    assert!(!home.text("c/report.html").contains("releases under the plan"));
+    assert!(warnings.contains("releases under version 2"), "{warnings}");
+    assert_eq!(home.text("c/visits.csv"), home.text("a/visits.csv"));
+
+    let plan = home.ok(&["plan", "show", "hipaa-limited-data-set"]).stdout;
+    let action = "action = { shift-date = { max-days = 30 } }";
+    let rule = format!("[[rule]]\nmatch = {{ column = 'admit_date' }}\n{action}\n\n[[rule]]");
+    home.write("own.toml", plan.replacen("[[rule]]", &rule, 1));
+    let warnings = release("own.toml", "d")["warnings"].to_string();
+    assert!(warnings.contains("study-differs") && warnings.contains("date shifts"), "{warnings}");
+    assert!(home.text("d.steward.html").contains("releases under the plan"));
+    assert!(!home.text("d/report.html").contains("releases under the plan"));
 }

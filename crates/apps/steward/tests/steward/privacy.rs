@@ -339,7 +339,10 @@ fn names_kept_in_messages_and_images_make_the_verdict_red() {
         for (action, is_kept) in [("keep", true), ("pseudonymize", false)] {
             let head = "[plan]\nname = 'named'\nversion = 1\nrelease-model = 'controlled'";
             let rule = format!("[[rule]]\nmatch.{format} = '{place}'\naction = '{action}'");
-            home.write("plan.toml", format!("{head}\n{rule}\n"));
+            // Otherwise a name in the release refuses it.
+            let intent = "[[rule]]\nmatch.kind = 'person-name'\naction = 'keep'";
+            let intent = if is_kept { intent } else { "" };
+            home.write("plan.toml", format!("{head}\n{rule}\n{intent}\n"));
             let said = home.ok(&["deid", "input", "--plan", "plan.toml", "--out", action]);
             assert_eq!(said.stderr.contains("risk: 100 %"), is_kept, "{}", said.stderr);
             let report = home.text(&format!("{action}/report.html"));

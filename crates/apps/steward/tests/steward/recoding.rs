@@ -88,20 +88,14 @@ fn assert_hidden(home: &Home) {
 
 #[test]
 fn linked_tables_keep_common_diagnoses_and_hide_each_visit() {
-    assert_keeps_diagnoses("gbt-37964-controlled@4", 500);
-    // Its shifts are half as long, so classes must be larger.
-    assert_keeps_diagnoses("gbt-37964-controlled", 420);
-}
-
-fn assert_keeps_diagnoses(plan: &str, exact: usize) {
     let home = hospital(300);
-    let said = run(&home, &format!("deid {FILES} --plan {plan} --key k --out out"));
+    let said = run(&home, &format!("deid {FILES} --plan gbt-37964-controlled --key k --out out"));
     assert_eq!(said.code, Some(0), "{}", said.stderr);
     assert_hidden(&home);
     let visits = rows(&home, "visits");
     let is_exact = |row: &&Row| CODES.contains(&(&row["diagnosis_code"], &row["diagnosis"]));
     assert_eq!(visits.len(), 600);
-    assert!(visits.iter().filter(is_exact).count() > exact);
+    assert!(visits.iter().filter(is_exact).count() > 420);
     let ages: BTreeSet<_> = visits.iter().map(|row| (&row["patient_id"], &row["age"])).collect();
     assert_eq!(ages.len(), 300, "each patient has one age");
     let text = read(&home, "out/visits.csv") + &read(&home, "out/diagnoses.csv");
@@ -184,24 +178,6 @@ fn an_omitted_diagnosis_in_a_second_table_of_visits_singles_out_nobody() {
         *sizes.entry((&visit["diagnosis_code"], &ward["diagnosis_code"])).or_insert(0) += 1;
     }
     assert!(sizes.len() >= 4 && sizes.values().all(|size| *size >= 5), "{sizes:?}");
-}
-
-#[test]
-fn a_mean_birth_year_never_follows_a_death() {
-    let home = Home::new();
-    let patient = |p| format!("P{p:05},F,19{}-03-15,{}-07-15\n", 40 + 6 * p, 1942 + 6 * p);
-    let patients: String = (0..9).map(patient).collect();
-    home.write("patients.csv", format!("patient_id,sex,birth_date,death_date\n{patients}"));
-    let plan = run(&home, "plan show gbt-37964-controlled@5").stdout;
-    home.write("plan.toml", plan.replace("max-risk = 0.2", ""));
-    let said = run(&home, "deid patients.csv --plan plan.toml --out out");
-    assert_eq!(said.code, Some(0), "{}", said.stderr);
-    let patients = rows(&home, "patients");
-    assert_eq!(patients.len(), 9);
-    for row in &patients {
-        assert_eq!(row["birth_date"], patients[0]["birth_date"]);
-        assert!(row["birth_date"][..4] <= row["death_date"][..4]);
-    }
 }
 
 #[test]

@@ -11,7 +11,9 @@ fn home() -> Home {
     let home = Home::new();
     let row = |i: u32| {
         let (age, dose) = (20 + i % 40, 1000 + i * i % 397 * 10);
-        let outcome = if age < 40 { "well" } else { "ill" };
+        // An outcome that always follows from the age would be protected like it.
+        let is_exception = i.is_multiple_of(23);
+        let outcome = if (age < 40) != is_exception { "well" } else { "ill" };
         format!("P{i:05},{age},{dose},{outcome},w{},c{}x,\n", i % 7, i % 9)
     };
     let rows: String = (0..400).map(row).collect();
@@ -50,10 +52,12 @@ fn released_report(home: &Home) -> Value {
 #[test]
 fn the_level_depends_on_the_recipient() {
     let home = home();
-    let printed = deid(&home, "--verbose").stderr;
+    let review = "review t.csv --plan p.toml --schema d.toml --by Lin --confirm all";
+    home.ok(&review.split(' ').collect::<Vec<_>>());
+    let printed = deid(&home, "--schema d.toml --verbose").stderr;
     let figures = "level 2 of 4: overall risk R = 10.0 %";
     assert!(printed.contains(figures) && printed.contains("--recipient"), "{printed}");
-    let answer = deid(&home, &format!("--json {TRUSTED}")).json();
+    let answer = deid(&home, &format!("--schema d.toml --json {TRUSTED}")).json();
     assert_eq!(answer["grading"]["level"], 3);
     let report = released_report(&home);
     assert_eq!(report["grading"], answer["grading"]);

@@ -197,7 +197,8 @@ fn a_release_of_an_older_version_is_neither_true_nor_false_but_for_that_version_
     let said = home.run(&args);
     assert_eq!(said.code, Some(3), "{}", said.all());
     assert!(
-        said.stderr.contains("under the rules of medveil 0.1.0") && !said.stdout.contains("FAILED")
+        said.stderr.contains("cannot repeat a run of medveil 0.1.0")
+            && !said.stdout.contains("FAILED")
     );
     let said = home.run(&[&args[..], &["--json"]].concat());
     let told: serde_json::Value = serde_json::from_str(&said.stdout).unwrap();

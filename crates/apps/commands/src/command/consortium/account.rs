@@ -11,13 +11,13 @@ use medveil_ledger::{AccountId, PublicKey, Suite};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::{Refusal, TokenPlace};
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::arguments::{ReadOnlyArgs, vocabulary};
 use super::certificate::CertificateArgs;
 use super::{output, staff};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::{IntoFailure as _, unusable};
 use crate::signer::{SignArgs, Signer, done};
 
@@ -185,7 +185,7 @@ impl TokenArgs {
             return Err(refused(Refusal::Exists { path: out.display().to_string() }));
         }
         let (public, text) = place.generate(out, account).map_err(refused)?;
-        crate::command::write_new(out, text.as_bytes(), false, true)?;
+        medveil_steward::command::write_new(out, text.as_bytes(), false, true)?;
         Ok(public)
     }
 }
@@ -232,7 +232,7 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
     }
     let public = args.token.make(&args.out, args.suite.suite(), None, console)?;
     if let Some(path) = &args.public_out {
-        crate::command::write_new(path, format!("{public}\n").as_bytes(), false, false)?;
+        medveil_steward::command::write_new(path, format!("{public}\n").as_bytes(), false, false)?;
     }
     let kept = console.say(
         format!(

@@ -4,6 +4,8 @@ use clap::{Args, Subcommand};
 use medveil_ledger::Digest;
 use medveil_node::alerts::AlertStatus;
 use medveil_protocol::{Alert, AlertDetail, Dismissal, List, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
@@ -11,8 +13,6 @@ use super::arguments::{ReadOnlyArgs, vocabulary};
 use super::evidence::time;
 use super::labels;
 use super::output::{self, decode, get};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 

@@ -4,8 +4,8 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use medveil_steward::failure::Failure;
 
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::signer::SignArgs;
 

@@ -7,12 +7,12 @@ use medveil_evidence::{Answer, Question, Subject};
 use medveil_ledger::action::AuditNotarise;
 use medveil_ledger::state::trail::{Reason, Step};
 use medveil_ledger::{Digest, ObjectRef};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::arguments::{DetailsArgs, vocabulary};
 use super::evidence;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{SignArgs, Signer, done};
@@ -346,7 +346,7 @@ fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
         }
         None => None,
     };
-    crate::command::write_new(&args.out, &file, args.overwrite, false)?;
+    medveil_steward::command::write_new(&args.out, &file, args.overwrite, false)?;
     if args.json {
         let (absent, reading) = match &checked {
             Some((absent, reading, _)) => (json!(absent), reading.clone()),

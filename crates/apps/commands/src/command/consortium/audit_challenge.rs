@@ -11,15 +11,15 @@ use medveil_ledger::state::challenge::Challenge;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::{ChallengeId, Digest, ReleaseId};
 use medveil_protocol::{Record, paths};
+use medveil_steward::command::random;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_vault::committee::OneTimeSecret;
 use serde_json::json;
 
 use super::arguments::TransactionArgs;
 use super::output::get;
 use super::secret_file;
-use crate::command::random;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{Receipt, Signer, done};
 
 /// `medveil audit challenge`.
@@ -189,7 +189,7 @@ pub fn erase(path: &Path) -> Result<(), Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::write_new;
+    use medveil_steward::command::write_new;
 
     #[test]
     fn a_secret_is_for_its_owner_alone_and_gone_when_it_is_erased() {

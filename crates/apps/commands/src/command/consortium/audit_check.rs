@@ -14,13 +14,13 @@ use medveil_ledger::state::challenge::{Challenge, Verdict};
 use medveil_ledger::{ChallengeId, Digest};
 use medveil_protocol::{Included, paths};
 use medveil_run::temporary::PrivateFolder;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::arguments::TransactionArgs;
 use super::audit_challenge::{erase, read_challenge_secret, secret_of};
 use super::output;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Receipt, Signer};
 
@@ -39,7 +39,7 @@ pub struct CheckArgs {
     #[arg(long, value_name = "FILE", conflicts_with = "owner_node")]
     pub openings: Option<PathBuf>,
     /// Seconds to wait for the owner's response
-    #[arg(long, alias = "patience", value_name = "SECONDS", default_value_t = 60)]
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     pub timeout: u64,
     /// The report [default: challenge-ID.json]
     #[arg(long, value_name = "FILE")]
@@ -170,7 +170,7 @@ pub fn check(
         let found = found.map_err(|error| failure(&error, console))?;
         (found.report(), found.action(), Some(found))
     };
-    crate::command::write_new(&plan.out, report.as_bytes(), true, false)?;
+    medveil_steward::command::write_new(&plan.out, report.as_bytes(), true, false)?;
     let mut posted = None;
     if plan.posts {
         // The program may have been interrupted between verdict and erasure.
@@ -241,7 +241,9 @@ fn failure(error: &AuditError, console: &Console) -> Failure {
         AuditError::Unanswered { .. } => "质询尚未答复",
         AuditError::NotTheAnswer => "所开启的内容与账本上的答复摘要不符",
         AuditError::OtherSecret => "密钥不属于此质询",
-        AuditError::OtherRules { .. } => "发布依其他版本的规则生成，须由该版本判定",
+        AuditError::OtherRules { .. } => {
+            "发布由其他版本生成；其同意与各项证明均无误，但数据值须由该版本判定"
+        }
         AuditError::NotInstalled { .. } => "本机缺少方案所需的语言模型，无法重做",
         AuditError::File { .. } => "文件无法读写",
     };

@@ -7,14 +7,15 @@ use medveil_custodian::trace::{Confidence, Finding, Leak, Trace, trace};
 use medveil_deid_core::job::Job;
 use medveil_ledger::{Genesis, ReleaseId};
 use medveil_node::Folder;
+use medveil_steward::command::{cores, write_new};
+use medveil_steward::console::{Console, printable};
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use medveil_table::Hints;
 use medveil_words::Text;
 use serde::Serialize;
 
 use super::{output, trace_evidence, trace_study};
-use crate::command::{cores, write_new};
-use crate::console::{Console, interruptible, printable};
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::refused;
 

@@ -8,12 +8,12 @@ use medveil_ledger::x509::{CertificateRequest, fingerprint, pem};
 use medveil_ledger::{PublicKey, Suite};
 use medveil_node::clock;
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_steward::command::{random, write_new};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::certificate::{named, read, read_der, sm2_key};
-use crate::command::{random, write_new};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::unusable;
 
 /// `medveil network authority`.

@@ -5,13 +5,13 @@ use medveil_ledger::ObjectRef;
 use medveil_ledger::action::BudgetSet;
 use medveil_ledger::state::budget::Budget;
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs, parse_epsilon};
 use super::output;
 use super::references::IdOrLabel;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{Signer, done};
 
 /// `medveil budget`.

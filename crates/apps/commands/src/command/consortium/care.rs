@@ -11,15 +11,15 @@ use medveil_protocol::care::{
     ReferralRequest, ReferralSlip,
 };
 use medveil_protocol::{build, paths};
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_words::Language;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::json;
 
 use super::evidence::time;
 use super::output::join;
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 

@@ -13,13 +13,13 @@ use medveil_ledger::{CertificateId, IssuerId, Named, PublicKey, SigningKey};
 use medveil_node::clock;
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_protocol::{List, Record, paths};
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
 use super::output::{self, get};
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::{IntoFailure as _, unusable};
 use crate::signer::{Signer, done};

@@ -13,6 +13,9 @@ use medveil_ledger::vocabulary::{
 };
 use medveil_ledger::{AccountId, ChainId, ConsentId, Digest};
 use medveil_protocol::{List, Record, paths};
+use medveil_steward::command::text_file;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -24,9 +27,6 @@ use super::labels::Label as _;
 use super::output::{self, get};
 use super::references::{IdOrLabel, Recipient, recipients};
 use super::register::{extract, holds, import, persons, verify};
-use crate::command::text_file;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, done};
 

@@ -3,10 +3,10 @@
 use medveil_client::ClientError;
 use medveil_ledger::{CustodyId, Slug};
 use medveil_node::custody::{CustodyClient as _, CustodyClientError, CustodyError, Fetched};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
-use crate::console::Console;
 use crate::custody_client::HttpCustodyClient;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{SignArgs, Signer};
 

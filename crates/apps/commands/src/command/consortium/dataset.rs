@@ -12,6 +12,11 @@ use medveil_ledger::state::dataset::{Dataset, Fingerprint as OnLedger, HashSuite
 use medveil_ledger::{DatasetId, Digest, OrganisationId, Slug};
 use medveil_protocol::{Event, List, Record, paths};
 use medveil_run::{self as dataset, Converted, DatasetError, Fingerprint};
+use medveil_steward::args::RunArgs;
+use medveil_steward::command::{job, read_key, total_size};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use medveil_table::Job;
 use serde_json::json;
 use tempfile::TempDir;
@@ -20,10 +25,6 @@ use super::arguments::ListArgs;
 use super::labels::Label as _;
 use super::references::IdOrLabel;
 use super::{catalogue, dataset_accept, dataset_add, dataset_numbers, output};
-use crate::args::RunArgs;
-use crate::command::{job, read_key, total_size};
-use crate::console::{Console, interruptible};
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Receipt, SignArgs, Signer, done};
@@ -280,7 +281,7 @@ fn read_unconverted(
     job: &Job<'_>,
 ) -> Result<(Fingerprint, String), DatasetError> {
     let found = dataset::fingerprint(inputs, study, job)?;
-    let schema = found.schema_with_models(inputs, None, job)?;
+    let schema = found.schema(inputs, None, job)?;
     Ok((found, schema))
 }
 
@@ -339,7 +340,7 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
     let (found, schema) = match &extract {
         Some(folder) => read_unconverted(&[folder.path().to_owned()], &study, &job)?,
         None => {
-            crate::command::left_out::report_unregistered(&args.inputs);
+            medveil_steward::command::left_out::report_unregistered(&args.inputs);
             read(&args.inputs, args.label, &study, &job)?
         }
     };
@@ -354,7 +355,7 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
     let level = args.level.unwrap_or(default_level(&found));
     let fingerprint = on_ledger(&found, &schema, level, suite.1);
     if let Some(file) = &args.schema {
-        crate::command::write_new(file, schema.as_bytes(), false, false)?;
+        medveil_steward::command::write_new(file, schema.as_bytes(), false, false)?;
     }
     let files: Vec<_> = found
         .files
@@ -374,17 +375,20 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
     let path = paths::dataset(id);
     let latest = output::find::<Record<Dataset>>(signer.client(), &path, console)?;
     let count = latest.as_ref().map_or(0, |latest| latest.versions);
-    let is_known =
-        count > 1 && latest.is_some_and(|latest| latest.value.fingerprint == fingerprint);
-    let earlier = is_known.then(|| registration_by_another(&signer, id, console));
-    let text = describe(&fingerprint, console);
-    let (version, answer) = match earlier.flatten() {
-        Some(answer) => (count, answer),
+    let registered = latest.map(|latest| latest.value.fingerprint);
+    let earlier = registered
+        .filter(|registered| count > 1 && has_same_data(registered, &fingerprint))
+        .and_then(|registered| Some((registered, registration_by_another(&signer, id, console)?)));
+    let (version, fingerprint, answer) = match earlier {
+        Some((registered, answer)) => (count, registered, answer),
         None => {
-            let (label, version, fingerprint) = (args.label, count + 1, fingerprint.clone());
-            (version, signer.act(DatasetRegister { label, version, fingerprint }, console)?)
+            let version = count + 1;
+            let action =
+                DatasetRegister { label: args.label, version, fingerprint: fingerprint.clone() };
+            (version, fingerprint, signer.act(action, console)?)
         }
     };
+    let text = describe(&fingerprint, console);
     let extra = json!({
         "dataset": id, "organisation": owner.organisation, "label": args.label, "version": version,
         "fingerprint": fingerprint, "files": files,
@@ -394,6 +398,11 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
         format!("dataset/{id}，`{}` 第 {version} 版：{text}", args.label),
     );
     done(&answer, extra, &said, args.json, console)
+}
+
+/// The schema is left out, since another version of Medveil may infer another for the same data.
+fn has_same_data(registered: &OnLedger, found: &OnLedger) -> bool {
+    *registered == OnLedger { schema: registered.schema, ..found.clone() }
 }
 
 /// The transaction that registered a dataset's latest version, if another account signed it. A node

@@ -8,11 +8,11 @@ use medveil_custodian::source_check::{accept, registration};
 use medveil_ledger::Slug;
 use medveil_node::Folder;
 use medveil_node::control::{self, Request};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::dataset_add::{TIMEOUT, require_owner};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::refused;
 
 /// `medveil dataset accept`.

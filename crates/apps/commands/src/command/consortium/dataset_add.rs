@@ -15,6 +15,10 @@ use medveil_ledger::{ChainId, DatasetId, OrganisationId, Slug};
 use medveil_node::Folder;
 use medveil_node::control::{self, Request};
 use medveil_omop::{BUILT_IN, Mapping, PERSON_ID, describes_mapped_tables};
+use medveil_steward::command::plan_file::{load_plan, load_schema};
+use medveil_steward::command::{key, read_key, write_new};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Serialize;
 use serde_json::json;
 
@@ -25,10 +29,7 @@ use super::output;
 use super::register::failed;
 use super::register::import::Report;
 use super::register::with_dataset::FormsArgs;
-use crate::command::plan_file::{load_plan, load_schema};
-use crate::command::{key, omop, read_key, write_new};
-use crate::console::Console;
-use crate::failure::Failure;
+use crate::command::omop;
 use crate::node_args::NodeArgs;
 use crate::node_failure::refused;
 
@@ -130,7 +131,7 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     let plan = args.plan.as_deref().map(load_plan).transpose()?;
     // A mapping reads more formats, and reports for itself.
     if let (Source::Path(path), None) = (&entry.path, &args.mapping) {
-        crate::command::left_out::report_unregistered(std::slice::from_ref(path));
+        medveil_steward::command::left_out::report_unregistered(std::slice::from_ref(path));
     }
     let declaration = declare(args, &settings.plans)?;
     let forms = args.forms.check(&args.dir, &args.node, &declaration, console)?;

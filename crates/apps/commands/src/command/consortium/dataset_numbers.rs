@@ -11,12 +11,12 @@ use medveil_custodian::source_check::check_numbers;
 use medveil_errors::message;
 use medveil_ledger::Slug;
 use medveil_node::Folder;
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::dataset_add::{require_owner, source_refusal};
 use super::register::{Hospital, failed};
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 
 /// `medveil dataset numbers`.

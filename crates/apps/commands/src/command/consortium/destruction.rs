@@ -6,14 +6,14 @@ use medveil_ledger::ObjectRef;
 use medveil_ledger::action::{DestructionAttest, DestructionOrder};
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_protocol::{Attestation, List, Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs, vocabulary};
 use super::evidence;
 use super::labels::Label as _;
 use super::output;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{Signer, done};
 
 /// `medveil destruction`.
@@ -41,7 +41,7 @@ pub enum DestructionCommand {
         object: ObjectRef,
         /// The cause: term-ended, withdrawal, owner, authority or failed-challenge
         #[arg(
-            long = "cause", alias = "why", value_name = "CAUSE",
+            long = "cause", value_name = "CAUSE",
             value_parser = vocabulary(DestructionCause::ALL, DestructionCause::name)
         )]
         why: DestructionCause,

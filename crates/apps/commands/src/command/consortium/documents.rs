@@ -11,11 +11,11 @@ use medveil_ledger::state::{dataset::Dataset, request::Ask};
 use medveil_ledger::{Digest, ObjectRef};
 use medveil_protocol::document::{Document, DocumentKind, InvalidDocument};
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::contract::Terms;
 use super::output;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Receipt, Signer};
 

@@ -6,11 +6,10 @@ use std::time::{Duration, Instant};
 use chrono::DateTime;
 use medveil_evidence::{MAGIC, ReadError, Reading, Statement};
 use medveil_ledger::Genesis;
+use medveil_steward::command::text_file;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
-
-use crate::command::text_file;
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// The largest file that is read, in bytes: the limit of an evidence file.
 const MAX_BYTES: u64 = medveil_chain::MAX_EVIDENCE_BYTES as u64;

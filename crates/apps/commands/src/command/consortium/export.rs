@@ -11,6 +11,8 @@ use medveil_ledger::state::export::{Filing, Regime, Route, Thresholds};
 use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::{Digest, OrganisationId};
 use medveil_protocol::{OutflowRecord, Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs, bounded, digest_of, vocabulary};
@@ -18,8 +20,6 @@ use super::evidence::time;
 use super::labels::Label as _;
 use super::output::{self, find, get};
 use super::references::IdOrLabel;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::Signer;
 
 /// `medveil export`.
@@ -79,7 +79,7 @@ pub enum ExportCommand {
         #[arg(long, value_name = "ROUTE", value_parser = vocabulary(Route::ALL, Route::name))]
         route: Route,
         /// The document for the chosen route; its SHA-256 goes on the ledger
-        #[arg(long = "document-of", alias = "paper-of", value_name = "FILE")]
+        #[arg(long = "document-of", value_name = "FILE")]
         paper_of: PathBuf,
         /// The impact assessment; its SHA-256 goes on the ledger
         #[arg(long, value_name = "FILE")]
@@ -101,7 +101,7 @@ pub enum ExportCommand {
         /// The recipient abroad
         recipient: OrganisationId,
         /// Your copy of the document, which must match the filing
-        #[arg(long = "document-of", alias = "paper-of", value_name = "FILE")]
+        #[arg(long = "document-of", value_name = "FILE")]
         paper_of: PathBuf,
         /// Your copy of the impact assessment
         #[arg(long, value_name = "FILE")]

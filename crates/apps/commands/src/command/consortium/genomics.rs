@@ -19,6 +19,10 @@ use medveil_ledger::{Canonical as _, Digest, OrganisationId};
 use medveil_node::clock;
 use medveil_quorum::{Checked, Counters, Key, Sum, SumError};
 use medveil_run::Stage;
+use medveil_steward::args::RunArgs;
+use medveil_steward::command::{job, random, write_new};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_vault::committee::OneTimeSecret;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -28,10 +32,6 @@ use super::linkage::check_free;
 use super::output;
 use super::references::IdOrLabel;
 use super::study_client::{StudyClient, refused};
-use crate::args::RunArgs;
-use crate::command::{job, random, write_new};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{SignArgs, Signer, done};
 
 /// The beginning of a contribution's file.

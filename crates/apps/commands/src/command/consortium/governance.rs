@@ -9,7 +9,9 @@ use medveil_ledger::state::validators::Address;
 use medveil_ledger::{Measure, OrganisationId};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_protocol::{ProposalRecord, Record, paths};
-pub use medveil_response::proposal_number as number_of;
+use medveil_response::proposal_number;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs};
@@ -18,8 +20,6 @@ use super::labels;
 use super::measure::{MeasureCommand, measure};
 use super::output::{self, decode};
 use super::seat_claim::{CryptoSuiteArg, read_claim, seat_claim};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Receipt, SignArgs, Signer, done};
 
@@ -200,7 +200,7 @@ fn propose(measure: Measure, common: &TransactionArgs, console: &Console) -> Res
         && let Ok(found) =
             signer.client().transaction(&answer.id.to_string(), std::time::Duration::from_secs(5))
     {
-        number = decode(&found, console).ok().as_ref().and_then(number_of);
+        number = decode(&found, console).ok().as_ref().and_then(proposal_number);
         answer = Receipt::new(found, console)?;
     }
     let name = number.map_or_else(|| "?".to_owned(), |number| number.to_string());
@@ -240,7 +240,7 @@ fn claim(args: &ClaimArgs, console: &Console) -> Result<(), Failure> {
     let address = CryptoSuiteArg::from_genesis(&genesis).seat_address(&key, args.address.clone());
     let claim = seat_claim(&key, genesis.chain_id(), args.organisation, address)?;
     let text = serde_json::to_string_pretty(&claim).map_err(Failure::unusable)? + "\n";
-    crate::command::write_new(&args.out, text.as_bytes(), args.overwrite, false)?;
+    medveil_steward::command::write_new(&args.out, text.as_bytes(), args.overwrite, false)?;
     console.note(console.say(
         format!(
             "{} written: the key {} asks for the seat of `{}`",

@@ -5,14 +5,14 @@ use medveil_ledger::action::IncidentReport;
 use medveil_ledger::state::incident::{Incident, IncidentCause};
 use medveil_ledger::{IncidentId, ObjectRef};
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::arguments::{DetailsArgs, ListArgs, ReadOnlyArgs, TransactionArgs, vocabulary};
 use super::emergency::report;
 use super::labels::Label as _;
 use super::output;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{Signer, done};
 
 /// `medveil incident`.
@@ -44,7 +44,7 @@ pub enum IncidentCommand {
         /// The kind of incident: contract-fault, release-fault, recipient-breach, key-fault,
         /// operator-act or not-destroyed
         #[arg(
-            long = "cause", alias = "what", value_name = "CAUSE",
+            long = "cause", value_name = "CAUSE",
             value_parser = vocabulary(IncidentCause::ALL, IncidentCause::name)
         )]
         what: IncidentCause,

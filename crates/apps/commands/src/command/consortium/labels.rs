@@ -5,8 +5,7 @@ use medveil_ledger::answer_rules::Circumstance;
 use medveil_ledger::state::{contract, destruction, export, incident, sandbox, tariff};
 use medveil_ledger::template::Template;
 use medveil_ledger::vocabulary::{DataClass, Purpose};
-
-use crate::console::Console;
+use medveil_steward::console::Console;
 
 /// A value with a name in each language.
 pub(super) trait Label {
@@ -108,7 +107,7 @@ mod tests {
     use medveil_node::alerts::AlertStatus;
 
     use super::*;
-    use crate::console::Lang;
+    use medveil_steward::console::Lang;
 
     #[test]
     fn a_state_is_translated_by_its_class_and_only_for_chinese_output() {

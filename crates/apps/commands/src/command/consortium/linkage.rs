@@ -18,17 +18,19 @@ use medveil_protocol::{StateValue, paths};
 use medveil_quorum::MAX_BATCH;
 use medveil_quorum::oprf::Blinded;
 use medveil_report::counted;
+use medveil_steward::args::RunArgs;
+use medveil_steward::command::plan_file::load_plan;
+use medveil_steward::command::{job, write_new};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use serde_json::json;
 
 use super::arguments::TransactionArgs;
 use super::output::{self, get};
 use super::references::IdOrLabel;
 use super::study_client::{StudyClient, refused};
-use crate::args::{DeidArgs, LinkArgs, RunArgs};
-use crate::command::plan_file::load_plan;
-use crate::command::{job, write_new};
-use crate::console::{Console, interruptible};
-use crate::failure::Failure;
+use crate::args::{DeidArgs, LinkArgs};
 use crate::signer::{SignArgs, Signer};
 
 /// `medveil linkage`.
@@ -83,7 +85,7 @@ pub struct MakeArgs {
     #[arg(long, value_name = "COLUMN")]
     pub name: Option<String>,
     /// The column with birth dates [default: recognised]
-    #[arg(long = "birth-date", alias = "born", value_name = "COLUMN")]
+    #[arg(long = "birth-date", value_name = "COLUMN")]
     pub born: Option<String>,
     /// Only show the columns used and the number of evaluations needed
     #[arg(long)]

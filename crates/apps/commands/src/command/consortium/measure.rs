@@ -17,12 +17,12 @@ use medveil_ledger::{
     AccountId, CertificateId, Digest, IssuerId, Measure, ObjectRef, OrganisationId, PublicKey,
 };
 use medveil_node::Card;
+use medveil_steward::command::text_file;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::arguments::{DetailsArgs, TransactionArgs, vocabulary};
 use super::seat_claim::read_claim;
-use crate::command::text_file;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::refused;
 
 /// Measures on the command line.

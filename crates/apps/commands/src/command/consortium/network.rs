@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use medveil_node::{Card, Members, clock};
+use medveil_steward::command::text_file;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::authority::AuthorityArgs;
-use crate::command::text_file;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::refused;
 
 /// `medveil network`.

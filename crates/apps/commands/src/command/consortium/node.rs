@@ -14,18 +14,18 @@ use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::status::Report;
 use medveil_node::{Folder, Node, OperatorToken, Refusal, Services, Stores, Warning, clock};
 use medveil_protocol::{Readiness, Voting, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals;
 use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tracing::{error, info, warn};
 
 use super::{node_card, node_join, node_restart, node_voting, output};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::logging;
 use crate::node_args::NodeArgs;
 use crate::node_failure::{IntoFailure as _, problem_text, refused, refused_start};
-use crate::signals;
 
 /// The target in JSON logs and in `log.filter`. Operators rely on it, so it is not the module path.
 const LOG: &str = "medveil::command::consortium::node";
@@ -369,7 +369,7 @@ async fn serve(
 fn operator_access(folder: &Folder, http: SocketAddr) -> Result<OperatorAccess, Refusal> {
     let mut access = OperatorAccess::default();
     access.token = Some(OperatorToken::create(&folder.data(), http)?);
-    access.trust_loopback = folder.trust_loopback()?.unwrap_or(false);
+    access.trust_loopback = folder.settings()?.api.trust_loopback.unwrap_or(false);
     if access.trust_loopback {
         warn!(
             target: LOG,

@@ -10,6 +10,9 @@ use medveil_ledger::state::validators::{Address, Seat, ValidatorKey};
 use medveil_ledger::{Genesis, OrganisationId, PublicKey, Suite};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::{Card, Folder, Refusal};
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::account::SuiteArg;
@@ -18,9 +21,6 @@ use super::evidence::genesis;
 use super::measure::parse_name;
 use super::seat_claim::{CryptoSuiteArg, seat_claim};
 use super::staff::parse_public_key;
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::refused;
 
 /// `medveil node card`.
@@ -87,7 +87,7 @@ pub(super) fn run(args: &CardArgs, console: &Console) -> Result<(), Failure> {
         card.custodian = Some(custodian.public());
         keys.extend([(node, folder.node_key_file()), (custodian, folder.custodian_key_file())]);
     }
-    card.check().map_err(Failure::unusable)?;
+    card.check().map_err(Failure::invalid)?;
     let created = std::fs::DirBuilder::new().recursive(true).mode(0o700).create(dir.join("keys"));
     created.map_err(|error| refuse(Refusal::file(dir, error)))?;
     keys.iter().try_for_each(|(key, path)| key.write(path)).map_err(refuse)?;

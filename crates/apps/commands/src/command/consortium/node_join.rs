@@ -13,12 +13,12 @@ use medveil_node::card::http_address;
 use medveil_node::config::Tls;
 use medveil_node::{Card, Folder};
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::node::{RunNodeArgs, run_node};
 use super::{evidence, output};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::{IntoFailure as _, refused};
 use crate::signer::{SignArgs, Signer};

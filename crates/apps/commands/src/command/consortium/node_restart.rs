@@ -9,10 +9,10 @@ use std::process::Command;
 use std::time::Duration;
 
 use medveil_node::{Node, clock};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::node::RunNodeArgs;
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// A smaller step costs less time than a restart.
 const LARGEST_HARMLESS_STEP_MS: u64 = 10_000;

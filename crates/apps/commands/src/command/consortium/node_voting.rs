@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use clap::Args;
 use medveil_node::{Folder, control};
 use medveil_protocol::{VoterState, Voting};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::refused;
 
 /// `medveil node can-stop`.

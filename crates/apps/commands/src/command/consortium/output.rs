@@ -4,14 +4,14 @@ use std::fmt::Display;
 
 use medveil_client::{Client, ClientError};
 use medveil_protocol::{List, Record, WithStatus, paths::ApiPath};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::arguments::{ListArgs, ReadOnlyArgs};
 use super::evidence;
 use super::labels;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 
 /// Reads the object of a node at a path.

@@ -10,11 +10,11 @@ use medveil_protocol::{
     CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, Record, build, paths,
 };
 use medveil_report::Statement;
+use medveil_steward::command::extract_summary::lost_columns_line;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::release::percent;
-use crate::command::extract_summary::lost_columns_line;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 
 /// Tries terms on the datasets of the signer's node, and tells the result. With `is_strict`, it

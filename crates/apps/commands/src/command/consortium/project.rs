@@ -10,6 +10,8 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{AccountId, ReleaseId, RequestId};
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::arguments::{ReadOnlyArgs, TransactionArgs, bounded, parse_span};
@@ -18,8 +20,6 @@ use super::labels;
 use super::output::{self, find, get};
 use super::release::percent;
 use super::request_lookup::IdOrContract;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{SignArgs, Signer, done};
 
 /// `medveil project`.

@@ -8,13 +8,13 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::{ObjectRef, ReleaseId};
 use medveil_protocol::{Event, List, Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::output::get;
 use super::project::deliveries;
 use super::request_lookup::{IdOrContract, Resolved};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{Signer, done};
 
 pub(super) fn run(

@@ -4,14 +4,14 @@ use medveil_client::Client;
 use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::{ObjectRef, ReleaseId};
 use medveil_protocol::{DeletionList, Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::output::find;
 use super::project::deliveries;
 use super::project_attest::releases;
 use super::request_lookup::IdOrContract;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::Signer;
 
 pub(super) fn run(

@@ -8,8 +8,7 @@ use medveil_ledger::vocabulary::{Recipients, StudyId};
 use medveil_ledger::{
     ChainId, ContractId, DatasetId, Digest, OrganisationId, ReleaseId, RequestId, Slug,
 };
-
-use crate::failure::Failure;
+use medveil_steward::failure::Failure;
 
 /// An object, given by its id (64 hexadecimal digits) or as `OWNER/LABEL`: `hospital-1/visits`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

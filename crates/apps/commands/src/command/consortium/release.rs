@@ -14,6 +14,9 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::{DatasetId, ReleaseId, RequestId};
 use medveil_protocol::care::{ViewedFile, ViewedRelease};
 use medveil_protocol::{Record, paths};
+use medveil_steward::command::extract_summary::lost_columns_line;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs, parse_span};
@@ -25,11 +28,8 @@ use super::release_deletions;
 use super::release_files::{Taken, take, view};
 use super::release_serve::{self, ServeArgs};
 use super::request_lookup::{IdOrContract, Releases, await_release};
-use crate::command::extract_summary::lost_columns_line;
 use crate::command::omop::pool;
-use crate::console::Console;
 use crate::custody_client::HttpCustodyClient;
-use crate::failure::Failure;
 use crate::signer::{Signer, done};
 
 /// `medveil release`.

@@ -5,11 +5,11 @@ use std::path::Path;
 
 use medveil_custodian::project::{Deletion, DeletionScope, deletions};
 use medveil_errors::Coded as _;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Serialize;
 
 use crate::command::omop::pool::site_number;
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// Tab-separated. Its extension is not that of data, so no command takes it for a table.
 const FILE: &str = "deletions.lst";

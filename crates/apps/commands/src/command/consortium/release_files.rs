@@ -13,12 +13,12 @@ use medveil_node::custody::{self, Fetch, Fetched};
 use medveil_protocol::care::ViewedFile;
 use medveil_protocol::{Record, paths};
 use medveil_run::temporary::PrivateFolder;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::custody::{failure, latest, note};
 use super::output::get;
-use crate::console::Console;
 use crate::custody_client::HttpCustodyClient;
-use crate::failure::Failure;
 
 /// A release that was taken out of custody.
 pub struct Taken {

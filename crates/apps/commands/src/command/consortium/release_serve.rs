@@ -12,13 +12,13 @@ use medveil_ledger::ReleaseId;
 use medveil_ledger::state::release::Release;
 use medveil_protocol::{Record, paths};
 use medveil_run::temporary::PrivateFolder;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals;
 
 use super::custody::custody_client;
 use super::output;
 use super::release_files::take;
-use crate::console::Console;
-use crate::failure::Failure;
-use crate::signals;
 use crate::signer::SignArgs;
 
 /// `medveil release serve`.

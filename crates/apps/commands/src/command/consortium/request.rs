@@ -8,6 +8,8 @@ use medveil_ledger::state::request::{Ask, Request, RequestStatus, Subject};
 use medveil_ledger::vocabulary::{Condition, DataClass, Purpose};
 use medveil_ledger::{AccountId, Digest, OrganisationId, RequestId};
 use medveil_protocol::{DatasetDelivery, DeliveryStatus, Record, RequestRecord, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::application::{self, ApplicationArgs};
@@ -20,8 +22,6 @@ use super::output::{self, decode, get};
 use super::references::IdOrLabel;
 use super::request_lookup::IdOrContract;
 use super::selection;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{Signer, done};
 
 /// `medveil request`.
@@ -114,7 +114,7 @@ pub struct SubmitArgs {
     #[arg(long, value_name = "HEX", requires = "patient")]
     pub salt: Option<Digest>,
     /// The criteria, period, columns and precisions, in TOML [default: all that the contract gives]
-    #[arg(long, alias = "needs", value_name = "FILE", conflicts_with_all = ["patient", "query_of"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["patient", "query_of"])]
     pub select: Option<PathBuf>,
     /// A file whose SHA-256 goes on the ledger, so put something random into it; unlike --select,
     /// it does not limit the release

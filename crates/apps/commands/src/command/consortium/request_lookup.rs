@@ -7,13 +7,13 @@ use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{DatasetId, OrganisationId, ReleaseId, RequestId};
 use medveil_protocol::{DatasetDelivery, DeliveryStatus, RequestRecord, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::contract::Terms;
 use super::output;
 use super::project_deletions::note_duties;
 use super::references::{IdOrLabel, release_id, request_id};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 
 /// An id, or the contract under which there is only one candidate.

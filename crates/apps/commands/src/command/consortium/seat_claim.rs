@@ -7,10 +7,9 @@ use medveil_ledger::signature::possession_digest;
 use medveil_ledger::state::validators::{Address, SeatClaim, ValidatorKey};
 use medveil_ledger::{ChainId, Genesis, OrganisationId, Signature};
 use medveil_node::keys::KeyFile;
-
-use crate::command::text_file;
-use crate::console::Console;
-use crate::failure::Failure;
+use medveil_steward::command::text_file;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 /// The value of `--crypto-suite`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]

@@ -2,12 +2,11 @@
 
 use std::path::Path;
 
+use medveil_steward::command::write_new;
+use medveil_steward::failure::Failure;
 use medveil_vault::committee::OneTimeSecret;
 use medveil_vault::keys::read_secret;
 use zeroize::Zeroizing;
-
-use crate::command::write_new;
-use crate::failure::Failure;
 
 /// The first line of the file. `of` is a noun, such as `challenge`.
 fn title(of: &str) -> String {

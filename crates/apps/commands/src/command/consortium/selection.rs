@@ -14,6 +14,9 @@ use medveil_ledger::state::request::{Ask, Request};
 use medveil_ledger::{DatasetId, RequestId};
 use medveil_protocol::document::{Document, DocumentKind};
 use medveil_protocol::{Record, paths};
+use medveil_steward::command::text_file::invalid;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_words::words;
 use serde::Serialize;
 
@@ -22,9 +25,6 @@ use super::output::get;
 use super::references::IdOrLabel;
 use super::request::UseArgs;
 use crate::command::omop::shares::Statement;
-use crate::command::text_file::invalid;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::signer::{SignArgs, Signer};
 
@@ -34,7 +34,7 @@ pub struct CountArgs {
     /// The contract: OWNER/LABEL or its id
     contract: IdOrLabel,
     /// The criteria, period, columns and precisions, in TOML
-    #[arg(long, alias = "needs", value_name = "FILE")]
+    #[arg(long, value_name = "FILE")]
     select: PathBuf,
     #[command(flatten)]
     used: UseArgs,

@@ -8,13 +8,13 @@ use medveil_ledger::role::Capacity;
 use medveil_ledger::{AccountId, OrganisationId, PublicKey};
 use medveil_node::custody::CustodyClient as _;
 use medveil_protocol::{Person, StaffAccount};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::arguments::{TransactionArgs, vocabulary};
 use super::custody::custody_client;
 use super::output;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{SignArgs, Signer, done};

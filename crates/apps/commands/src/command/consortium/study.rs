@@ -8,6 +8,8 @@ use medveil_ledger::state::study::{StudyTerms, study_id};
 use medveil_ledger::{Digest, OrganisationId, Slug};
 use medveil_node::clock;
 use medveil_protocol::{List, Study, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::arguments::{ReadOnlyArgs, TransactionArgs, parse_span};
@@ -16,8 +18,6 @@ use super::output::{self, decode, get};
 use super::references::IdOrLabel;
 use super::study_approval::{self, approve_proposal, parse_quota};
 use super::study_client::record;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, done};
 

@@ -6,11 +6,11 @@ use medveil_ledger::action::StudyApprove;
 use medveil_ledger::state::study::StudyTerms;
 use medveil_ledger::terms::Terms;
 use medveil_ledger::{Digest, OrganisationId};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::output;
 use super::study_client::record;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{Receipt, Signer};
 
 type Quotas = BTreeMap<OrganisationId, u64>;
@@ -148,7 +148,7 @@ mod tests {
 
     #[test]
     fn terms_are_called_approved_only_after_the_last_approval() {
-        let console = Console::new(Some(crate::console::Lang::En));
+        let console = Console::new(Some(medveil_steward::console::Lang::En));
         let awaiting =
             BTreeSet::from(["south", "east"].map(|name| OrganisationId::new(name).unwrap()));
         assert_eq!(

@@ -11,11 +11,11 @@ use medveil_node::clock;
 use medveil_node::custody::auth::{Line, REQUEST_HEADER};
 use medveil_protocol::paths;
 use medveil_quorum::{Batch, Fault, Key, Member, Panel, Tally};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::output::get;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::Signer;
 

@@ -7,14 +7,14 @@ use medveil_ledger::state::book::Direction;
 use medveil_ledger::state::tariff::{Reward, Tariff};
 use medveil_ledger::{Digest, OrganisationId};
 use medveil_protocol::{Record, TariffRecord, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs, parse_span, vocabulary};
 use super::output::{self, decode, get};
 use super::references::IdOrLabel;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::Signer;
 
 /// `medveil tariff`.
@@ -89,7 +89,7 @@ pub enum TariffCommand {
         #[arg(long, value_name = "TEXT")]
         reference: String,
         /// Record a refund instead of a deposit
-        #[arg(long = "refund", alias = "back")]
+        #[arg(long = "refund")]
         back: bool,
         /// The account that signs.
         #[command(flatten)]

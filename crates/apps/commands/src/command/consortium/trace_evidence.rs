@@ -14,13 +14,13 @@ use medveil_evidence::{Answer, Period, Question, Reading, Subject, Value};
 use medveil_incidents::Records;
 use medveil_ledger::{Genesis, OrganisationId, ReleaseId, RequestId};
 use medveil_protocol::{Event, List, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::audit::Target;
 use super::evidence;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 

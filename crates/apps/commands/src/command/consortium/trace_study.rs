@@ -10,9 +10,9 @@ use medveil_ledger::state::hosting::Hosting;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_protocol::{Record, RequestRecord, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 

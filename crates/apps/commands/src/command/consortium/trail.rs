@@ -10,13 +10,13 @@ use clap::Args;
 use medveil_client::Client;
 use medveil_ledger::{Facts, ObjectKind, ObjectRef};
 use medveil_protocol::{Event, List, TrailItem, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use super::{evidence, output};
-use crate::console::Console;
 use crate::fact_text::fact_text;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 
 /// `medveil audit trail`.

@@ -10,6 +10,9 @@ use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::{Action, Digest, ObjectRef, OrganisationId, Slug};
 use medveil_node::custody::{self, CustodyClient as _, Deposit, Fetch, ObjectHealth};
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::resources::Resources;
 use medveil_vault::envelope::Suite;
 use serde_json::json;
 
@@ -17,9 +20,6 @@ use super::custody::{custody_client, failure, latest, note, object};
 use super::labels;
 use super::output::{self, find};
 use super::vault_reseal::ResealArgs;
-use crate::console::Console;
-use crate::failure::Failure;
-use crate::resources::Resources;
 use crate::signer::SignArgs;
 
 /// `medveil vault`.
@@ -151,7 +151,7 @@ pub struct ShredArgs {
     #[arg(value_name = "LABEL_OR_ID")]
     pub object: String,
     /// Seconds to wait for attestations
-    #[arg(long, alias = "patience", value_name = "SECONDS", default_value_t = 60)]
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     pub timeout: u64,
     /// The account that signs.
     #[command(flatten)]

@@ -8,14 +8,14 @@ use medveil_ledger::action::{CustodyRequestKey, CustodyRetire};
 use medveil_ledger::{Action, CustodyId, ObjectRef};
 use medveil_node::custody::{self, CustodyClient as _, CustodyError, Deposit, Fetch};
 use medveil_protocol::{Event, List, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_vault::manifest::Manifest;
 use serde_json::json;
 
 use super::custody::{custody_client, failure, latest, note, object};
 use super::output::get;
-use crate::console::Console;
 use crate::custody_client::HttpCustodyClient;
-use crate::failure::Failure;
 use crate::signer::SignArgs;
 
 /// `medveil vault reseal`.

@@ -10,14 +10,15 @@ use medveil_deid_core::detect;
 use medveil_errors::{Message, message, phrase};
 use medveil_omop::{BUILT_IN, Mapped, Mapping, Proposals};
 use medveil_run::Stage;
+use medveil_steward::args::RunArgs;
+use medveil_steward::command::plan_file::load_schema;
+use medveil_steward::command::{job, write_new};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use medveil_table::Job;
 
 use self::pool::PoolArgs;
-use super::plan_file::load_schema;
-use super::{job, write_new};
-use crate::args::RunArgs;
-use crate::console::{Console, interruptible};
-use crate::failure::Failure;
 
 /// The commands of `medveil omop`.
 #[derive(Subcommand, Debug)]
@@ -138,8 +139,7 @@ fn mappings(name: Option<&str>, console: &Console) -> Result<(), Failure> {
 
 fn draft(args: &DraftArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {
     let declared = load_schema(args.schema.as_deref())?;
-    let scan =
-        medveil_run::scan_without_copies(&args.inputs, &declared, detect::Options::default(), job)?;
+    let scan = medveil_run::scan_extract(&args.inputs, &declared, detect::Options::default(), job)?;
     let dictionary = args.schema.as_deref().map(std::path::absolute).transpose();
     let text = medveil_omop::draft(&scan.schema, dictionary.map_err(Failure::invalid)?.as_deref());
     let stage = args.codes.as_ref().map(|folder| Stage::new(folder, &args.inputs, false));

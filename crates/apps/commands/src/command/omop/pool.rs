@@ -9,11 +9,12 @@ use clap::Args;
 use medveil_errors::{Coded as _, message};
 use medveil_omop::{PoolOptions, Shares, Site, Summary};
 use medveil_run::Stage;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals::interruptible;
 use medveil_table::{Hints, Job};
 
 use super::note_all;
-use crate::console::{Console, interruptible};
-use crate::failure::Failure;
 
 /// The pooled tables, in the folder of a fetch. No member has such a name.
 const POOLED: &str = "omop-5.4";

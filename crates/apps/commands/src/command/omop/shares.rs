@@ -11,11 +11,11 @@ use medveil_ledger::DatasetId;
 use medveil_ledger::state::job::Job;
 use medveil_omop::{Binding, Shares};
 use medveil_report::html::say;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Serialize;
 
 use crate::command::consortium::output::chain;
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// The shares of the hospitals whose data are in the common model, by name.
 #[derive(Default, Serialize)]

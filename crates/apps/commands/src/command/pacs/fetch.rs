@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use medveil_dimse::{Address, DimseError, Pacs, Study};
 use medveil_errors::{message, phrase};
+use medveil_steward::console::Console;
+use medveil_steward::failure::{Failure, JsonError};
+use medveil_steward::signals::interruptible;
 use serde::Serialize;
 
 use super::{IMAGES, PeerArgs, describe, failure, note, print_json};
-use crate::console::{Console, interruptible};
-use crate::failure::{Failure, JsonError};
 
 /// The arguments of `medveil pacs fetch`.
 #[derive(Debug, Args)]

@@ -3,10 +3,10 @@
 use clap::{Args, Subcommand};
 use medveil_dimse::{Address, Counts, DimseError, Pacs};
 use medveil_errors::Coded;
+use medveil_steward::console::Console;
+use medveil_steward::failure::{Failure, JsonError};
+use medveil_steward::signals::interruptible;
 use serde::Serialize;
-
-use crate::console::{Console, interruptible};
-use crate::failure::{Failure, JsonError};
 
 pub(crate) mod fetch;
 mod receive;

@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use clap::Args;
 use medveil_dimse::{Event, Inbox, Listener};
 use medveil_errors::{Coded, message};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::{describe, note};
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// The arguments of `medveil pacs receive`.
 #[derive(Debug, Args)]
@@ -33,7 +33,7 @@ pub(super) fn run(args: &ReceiveArgs, console: &Console) -> Result<(), Failure> 
     let title = args.ae_title.parse().map_err(Failure::invalid)?;
     let listener = Listener::bind(args.listen, title, &args.allow).map_err(Failure::invalid)?;
     let inbox = Inbox::open(&args.out).map_err(Failure::invalid)?;
-    let stop = crate::signals::service();
+    let stop = medveil_steward::signals::service();
     console.print(format_args!("dimse:{}@{}", args.ae_title, listener.address()))?;
     let report = |event| match event {
         Event::Received(folder, counts) => {
@@ -50,7 +50,6 @@ pub(super) fn run(args: &ReceiveArgs, console: &Console) -> Result<(), Failure> 
             )
         )),
         Event::Failed(peer, error) => note(&error.located(peer), console),
-        _ => {}
     };
     match inbox.serve(&listener, &stop, &report) {
         0 => Ok(()),

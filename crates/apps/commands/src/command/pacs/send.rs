@@ -4,17 +4,17 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use medveil_deid_core::receipt::Receipt;
-use medveil_deid_core::rules::reports_incomplete_studies;
 use medveil_dimse::{Address, OutgoingStudy, Pacs};
 use medveil_errors::{Coded, Message, message, phrase};
 use medveil_report::Warning;
 use medveil_run::{self as dataset, Format};
+use medveil_steward::console::Console;
+use medveil_steward::failure::{Failure, JsonError};
+use medveil_steward::signals::interruptible;
 use medveil_table::Job;
 use serde::{Deserialize, Serialize};
 
 use super::{failure, note, print_json};
-use crate::console::{Console, interruptible};
-use crate::failure::{Failure, JsonError};
 
 /// The arguments of `medveil pacs send`.
 #[derive(Debug, Args)]
@@ -115,7 +115,7 @@ fn verified_images(args: &SendArgs) -> Result<Vec<PathBuf>, Failure> {
     let entry =
         entry.ok_or_else(|| refuse(phrase!("the release has no images", "发布包中没有图像")))?;
     let job = Job {
-        threads: crate::command::cores(),
+        threads: medveil_steward::command::cores(),
         memory: MEMORY,
         max_record: MEMORY,
         hints: Default::default(),
@@ -128,7 +128,7 @@ fn verified_images(args: &SendArgs) -> Result<Vec<PathBuf>, Failure> {
             "发布包与回执不符；可用 `medveil verify` 查看原因"
         )));
     }
-    let is_unchecked = entry.dropped > 0 && !reports_incomplete_studies(&receipt.engine);
+    let is_unchecked = entry.dropped > 0 && !receipt.names_incomplete_studies();
     if !args.allow_incomplete && (is_unchecked || reports_gaps(&args.release)?) {
         return Err(refuse(phrase!(
             "studies may lack images, which the receiver cannot tell; see report.html, inform \

@@ -1,6 +1,6 @@
 //! What a contract offers to the visitor.
 
-use medveil_deid_core::{needs::Calendar, rules::Rules};
+use medveil_deid_core::needs::Calendar;
 use medveil_ledger::{
     ContractId, DatasetId, OrganisationId,
     answer_rules::{AnswerPlan, AnswerRules},
@@ -33,7 +33,7 @@ pub(super) struct Offer {
     pub(super) takes_documents: bool,
     /// Whether every hospital applies cohort criteria.
     pub(super) takes_selections: bool,
-    /// The calendars that the plan allows; `None` if it takes no precisions.
+    /// The calendars that the plan allows; `None` for answers, or if the plan is not here.
     pub(super) calendars: Option<Vec<Calendar>>,
 }
 
@@ -77,7 +77,7 @@ impl Offer {
             variables
                 .0
                 .retain(|variable| catalogue::is_field(variable) || !removes(&plan, variable));
-            calendars = Rules::of_plan(&plan).keeps_values_true.then(|| plan.calendars());
+            calendars = Some(plan.calendars());
         }
         Ok(Self {
             id: id.parse().map_err(|_| unreadable(visit))?,

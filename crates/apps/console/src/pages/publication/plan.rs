@@ -8,7 +8,7 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_deid_core::plan::{Plan as Rules, builtin};
-use medveil_deid_core::rules::Rules as Edition;
+use medveil_desk::{failure, tools::Failed};
 use medveil_ledger::{
     Digest,
     state::assumptions::{Assumptions, Controls, Knowledge},
@@ -20,7 +20,6 @@ use medveil_protocol::{ContractPlan, Empty, Record, build};
 use super::Draft;
 use crate::{
     actor::{self, Actor},
-    desk::{failure, tools::Failed},
     fields,
     form::Form,
     pages::hosting,
@@ -149,9 +148,7 @@ pub(super) async fn needed_assumptions(
 
 /// Whether a custodian raises the plan's k to the contract's limit.
 fn follows_limit(plan: &Plan) -> bool {
-    let rules = Rules::read(plan.text().as_bytes());
     builtin::find(&plan.name()).is_some()
-        && rules.is_ok_and(|rules| Edition::of_plan(&rules).checks_release)
 }
 
 /// Whether every node has this plan.

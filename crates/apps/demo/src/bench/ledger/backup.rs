@@ -5,14 +5,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use medveil_client::Client;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::IntoFailure as _;
 use medveil_engine::IdleChain;
 use medveil_ledger::Genesis;
 use medveil_node::clock::now_ms;
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::{Folder, Rules};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Serialize;
 use serde_json::{Value, json};
 

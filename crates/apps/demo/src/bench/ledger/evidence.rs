@@ -4,11 +4,11 @@ use std::time::Instant;
 
 use medveil_commands::command::consortium::output;
 use medveil_commands::command::consortium::output::get;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::IntoFailure as _;
 use medveil_evidence::Reading;
 use medveil_protocol::{List, Transaction};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::figures::quantile;

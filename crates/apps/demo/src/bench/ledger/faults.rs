@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use medveil_commands::command::consortium::seat_claim::{CryptoSuiteArg, seat_claim};
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::IntoFailure as _;
 use medveil_commands::signer::Receipt;
 use medveil_ledger::action::{AuditNotarise, GovernancePropose, GovernanceVote};
@@ -13,6 +11,8 @@ use medveil_ledger::measure::SeatValidator;
 use medveil_ledger::state::trail::{Reason, Step};
 use medveil_ledger::{AccountId, Action, Body, Digest, ObjectRef, OrganisationId, SigningKey};
 use medveil_protocol::{BlockSummary, Included, List, NodeStatus, ProposalRecord};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 

@@ -7,12 +7,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use medveil_client::Client;
-use medveil_commands::failure::Failure;
 use medveil_ledger::action::{AccountCreate, AuditNotarise};
 use medveil_ledger::role::Capacity;
 use medveil_ledger::state::trail::{Reason, Step};
 use medveil_ledger::{AccountId, Action, Body, ChainId, Digest, ObjectRef, SigningKey, Suite};
 use medveil_protocol::Block;
+use medveil_steward::failure::Failure;
 use serde::Deserialize;
 use ureq::Agent;
 

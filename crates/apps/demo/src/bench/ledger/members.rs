@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use medveil_client::{Client, Status};
 use medveil_commands::command::consortium::seat_claim::CryptoSuiteArg;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_ledger::{Genesis, SigningKey};
 use medveil_node::clock::now_ms;
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use crate::cluster::{Cluster, LOG, Member, free_ports};
 

@@ -22,10 +22,10 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use medveil_commands::command::consortium::account::SuiteArg;
 use medveil_commands::command::consortium::seat_claim::CryptoSuiteArg;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::IntoFailure as _;
 use medveil_protocol::{List, Transaction};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use self::figures::Figures;
@@ -287,7 +287,7 @@ fn environment(args: &LedgerArgs) -> Value {
     json!({
         "nodes": args.count(), "suite": args.suite.suite().name(), "accounts": args.accounts,
         "batch": args.batch, "national": args.crypto_suite == CryptoSuiteArg::National,
-        "cores": medveil_commands::command::cores(), "load_average": load_average(),
+        "cores": medveil_steward::command::cores(), "load_average": load_average(),
     })
 }
 

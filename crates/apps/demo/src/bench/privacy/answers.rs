@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use medveil_commands::console::Console;
 use medveil_deid_core::code::calendar::Date;
+use medveil_steward::console::Console;
 use serde::Serialize;
 
 use super::tables::Table;

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use medveil_commands::command::plan_file::{load_plan, plan_folder};
-use medveil_commands::failure::Failure;
 use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site};
 use medveil_deid_core::assess::{Grade, Knowledge, required_class};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::builtin;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_run::{self as dataset, DatasetError, Request, RunOutcome};
+use medveil_steward::command::plan_file::{load_plan, plan_folder};
+use medveil_steward::failure::Failure;
 use tempfile::TempDir;
 
 use super::tables::{FILES, Table, Tables, job};
@@ -105,7 +105,7 @@ impl Hospital {
             settled: &BTreeMap::new(),
         };
         let cancelled = AtomicBool::new(false);
-        let done = dataset::deidentify_with_outcome(
+        let done = dataset::deidentify_and_approve(
             &request,
             &out,
             false,
@@ -116,6 +116,7 @@ impl Hospital {
         let name = plan.head.name.clone();
         let RunOutcome { released: done, measurement, .. } = match done {
             Err(DatasetError::Refused { reasons, .. }) => {
+                let reasons = Vec::from_iter(reasons.iter().map(ToString::to_string));
                 return Ok(Outcome { name, k, release: Err(reasons.join("; ")) });
             }
             other => other?,

@@ -20,8 +20,8 @@ pub(super) mod utility;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Serialize;
 use serde_json::json;
 

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use medveil_commands::failure::Failure;
 use medveil_deid_core::utility::Column;
-use medveil_table::{self as table, Hints, Job};
+use medveil_steward::failure::Failure;
+use medveil_table::{Csv, Hints, Job, TableFormat as _};
 
 /// The files of the hospital. The first is also released on its own.
 pub(super) const FILES: [&str; 5] =
@@ -50,7 +50,7 @@ pub(super) struct Table(BTreeMap<String, Column>);
 impl Table {
     pub(super) fn read(path: &Path) -> Result<Table, Failure> {
         let file = std::fs::File::open(path).map_err(Failure::unusable)?;
-        let columns = table::columns_csv(file, &|_| true, 1, &job(&AtomicBool::new(false)));
+        let columns = Csv.columns(file, &|_| true, 1, &job(&AtomicBool::new(false)));
         Ok(Table(columns.map_err(Failure::unusable)?.into_iter().collect()))
     }
 
@@ -85,7 +85,7 @@ impl Table {
 /// The settings for reading and writing tables.
 pub(super) fn job(cancelled: &AtomicBool) -> Job<'_> {
     Job {
-        threads: medveil_commands::command::cores(),
+        threads: medveil_steward::command::cores(),
         memory: 128 << 20,
         max_record: 4 << 20,
         hints: Hints::default(),

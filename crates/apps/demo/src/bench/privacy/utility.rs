@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Serialize;
 use serde_json::json;
 

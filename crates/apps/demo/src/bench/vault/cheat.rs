@@ -3,8 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::signer::Signer;
 use medveil_ledger::action::CommitteePost;
 use medveil_ledger::bounded::OpaqueBytes;
@@ -16,6 +14,8 @@ use medveil_node::custody::session::{
     Announcement, Post, Session, Sessions, announced, posts, round,
 };
 use medveil_protocol::{Event, List, StateValue};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_vault::committee::ceremony::{Ceremony, Phase, Seat};
 use medveil_vault::committee::{KeyShare, MemberKey, OneTimeKeys};
 

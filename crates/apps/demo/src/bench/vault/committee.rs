@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use chacha20::ChaCha20Rng;
-use medveil_commands::failure::Failure;
+use medveil_steward::failure::Failure;
 use medveil_vault::committee::ceremony::{Ceremony, Phase, Seat};
 use medveil_vault::committee::{
     Committee, Identity, KeyShare, MemberKey, OneTimeKeys, ReleaseList, WrappedKey, recover,

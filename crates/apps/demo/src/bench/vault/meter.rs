@@ -4,7 +4,7 @@ use std::io::{self, Read, Write};
 use std::time::Instant;
 
 use chacha20::ChaCha20Rng;
-use medveil_commands::resources;
+use medveil_steward::resources;
 use rand_core::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
 

@@ -17,9 +17,9 @@ mod stores;
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use medveil_commands::args::parse_size;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
+use medveil_steward::args::parse_size;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 /// `medveil bench vault`.
@@ -99,7 +99,7 @@ pub fn run(args: &VaultArgs, console: &Console) -> Result<(), Failure> {
     }
     value.insert(
         "environment".to_owned(),
-        json!({ "cores": medveil_commands::command::cores(), "load_average": load_average() }),
+        json!({ "cores": medveil_steward::command::cores(), "load_average": load_average() }),
     );
     if args.json { console.json(&value) } else { console.print(lines.join("\n")) }
 }

@@ -8,13 +8,13 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::signer::Signer;
 use medveil_ledger::action::CustodyRequestKey;
 use medveil_ledger::{AccountId, Action, Digest, Slug};
 use medveil_node::custody::{self, Deposit, Fetch};
 use medveil_protocol::{Block, Committee, Event, List};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_vault::envelope::Suite;
 use serde_json::json;
 

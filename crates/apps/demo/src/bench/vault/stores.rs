@@ -6,9 +6,9 @@ use std::ops::Range;
 use std::path::Path;
 
 use chacha20::ChaCha20Rng;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
-use medveil_commands::resources;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::resources;
 use medveil_vault::envelope::{Envelope, Subject, Suite};
 use medveil_vault::manifest::Manifest;
 use medveil_vault::shards::{Faults, Scheme, ShardSink, ShardSource, SourceError};

@@ -90,9 +90,8 @@ async fn page(
     };
 
     let (revision, draft) = work.draft();
-    let (backend, input) = (visitor.desk.0.backend.clone(), work.input(&draft.reading));
-    let sample =
-        inspect(backend, input, draft, |request, job| SamplePatients::read(request, job, None));
+    let input = work.input(&draft.reading);
+    let sample = inspect(input, draft, |request, job| SamplePatients::read(request, job, None));
     let sample = sample.await.map_err(|failed| visitor.failure(failed, Some(work)))?;
     let chosen = attempt.fields.get("patient").parse::<usize>().ok();
     let patient = chosen.or_else(|| sample.fullest(Some(&table.file))).unwrap_or(0);

@@ -1,6 +1,5 @@
 //! `medveil clean-text`.
 
-mod earlier_output;
 mod inputs;
 mod note;
 mod tally;
@@ -46,9 +45,7 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let others: Vec<&PathBuf> = args.inputs.iter().chain(&args.known).chain([&args.out]).collect();
     let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     let mut explanation = args.explain.as_deref().map(begin).transpose()?;
-    let is_output = earlier_output::recogniser(&notes);
-    let stage = Stage::recognising(&args.out, &args.inputs, args.overwrite, &is_output);
-    let stage = stage.map_err(Failure::unusable)?;
+    let stage = Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
     let mut summary = Summary { skipped, ..Summary::default() };
     let interrupted = crate::signals::interruptible();
     for note in &notes {
@@ -171,10 +168,5 @@ pub fn english_model(source: Option<&str>) -> Result<Option<&'static EnglishMode
 pub fn cleaner(caution: u8, language_model: bool) -> Result<Cleaner<'static>, Failure> {
     let language = language_model.then(LanguageModel::installed).transpose();
     let language = language.map_err(Failure::unusable)?;
-    Ok(Cleaner::new(Model::built_in(), caution)
-        .with_language_model(language)
-        .with_corrections(true)
-        .with_clinical_facts(true)
-        .with_garbled_lines(true)
-        .with_informal_forms(true))
+    Ok(Cleaner::new(Model::built_in(), caution).with_language_model(language))
 }

@@ -9,7 +9,7 @@ use medveil_documents::{
     Container, DocumentError, MAX_SIZE, decode_markup, embedded_text, html_page, json_lines,
     rtf_document,
 };
-use medveil_notes::{Cleaner, Decision, Known, Layer, Reason, StandIns, Tags};
+use medveil_notes::{Cleaner, Decision, Known, Layer, Reason, Scope, StandIns, Tags};
 use medveil_table::{Encoding, note_reader, note_text};
 use serde_json::Value;
 
@@ -85,7 +85,7 @@ impl NoteCleaner<'_> {
             }
             _ if field.is_code => Some(field.value.to_owned()),
             _ => {
-                let found = Cleaner::default().find(field.value, &known);
+                let found = Cleaner::of(Scope::Value).find(field.value, &known);
                 let is_vocabulary = found.iter().all(|found| found.layer() == Layer::Model);
                 Some(if is_vocabulary {
                     field.value.to_owned()

@@ -19,8 +19,9 @@ use serde_json::json;
 use super::plan_file::{load_needs, load_plan, load_schema, version_of_study};
 use super::{job, write_new};
 use crate::args::ReviewArgs;
-use crate::console::{Console, interruptible, printable};
+use crate::console::{Console, printable};
 use crate::failure::Failure;
+use crate::signals::interruptible;
 
 /// Applies the answers of the command line, and shows the sheet. At a terminal it asks.
 pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {

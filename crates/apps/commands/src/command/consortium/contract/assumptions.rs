@@ -11,11 +11,11 @@ use medveil_ledger::template::COHORT_PLAN;
 use medveil_ledger::terms::Terms;
 use medveil_ledger::{ContractId, Named as _};
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use crate::command::consortium::arguments::vocabulary;
 use crate::command::consortium::output::{find, get};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::Signer;
 
 /// The assumptions on the command line.

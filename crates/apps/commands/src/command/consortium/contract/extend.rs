@@ -13,6 +13,8 @@ use medveil_ledger::terms::Terms;
 use medveil_ledger::{ContractId, ObjectRef};
 use medveil_node::clock::now_ms;
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::super::arguments::{TransactionArgs, parse_span};
@@ -21,8 +23,6 @@ use super::super::evidence::time;
 use super::super::output::{find, get, join};
 use super::super::references::IdOrLabel;
 use super::{PublishArgs, assumptions, get_contract, store_title};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{Signer, done};
 
 /// `medveil contract extend`.

@@ -8,11 +8,11 @@ use medveil_ledger::state::hosting::Hosting;
 use medveil_ledger::{AccountId, ChainId, ContractId, PublicKey, Slug};
 use medveil_protocol::{Record, paths};
 use medveil_steward::command::text_file;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::super::arguments::{TransactionArgs, bounded};
 use super::super::output::find;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::Signer;
 
 /// `medveil contract host`.

@@ -29,6 +29,8 @@ use medveil_ledger::template::Template;
 use medveil_ledger::vocabulary::{Disease, Diseases};
 use medveil_ledger::{ContractId, Digest, Named as _, ObjectRef, OrganisationId, Slug};
 use medveil_protocol::{ContractTitle, Record, build, document::Document, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -40,8 +42,6 @@ use super::output::{self, decode, get};
 use super::previews;
 use super::references::IdOrLabel;
 use super::study_approval::{approve_with_contract, parse_quota};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, done};
 

@@ -7,14 +7,14 @@ use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::template::Template;
 use medveil_ledger::{ContractId, DatasetId, Digest};
 use medveil_protocol::{ContractPlan, Record, paths};
+use medveil_steward::command::plan_file::load_plan;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::Terms;
 use crate::command::consortium::custody::custody_client;
 use crate::command::consortium::output::get;
 use crate::command::consortium::references::IdOrLabel;
-use crate::command::plan_file::load_plan;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{SignArgs, Signer};

@@ -3,11 +3,11 @@
 use medveil_ledger::Named as _;
 use medveil_ledger::policy::{Policies, PolicyError, PolicyRefusal};
 use medveil_ledger::terms::Terms;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Serialize;
 
 use super::terms::{TermsArgs, policy_source, read_text};
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// Terms and policy in one file. `--dry-run` prints this format, and `--terms` reads it.
 #[derive(Serialize)]

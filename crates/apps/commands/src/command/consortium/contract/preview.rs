@@ -8,6 +8,9 @@ use medveil_client::HttpLedger;
 use medveil_custodian::preview::{Estimate, Preview, preview_selection};
 use medveil_ledger::{OrganisationId, Slug};
 use medveil_node::Folder;
+use medveil_steward::command::extract_summary::lost_columns_line;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Serialize;
 
 use crate::command::consortium::arguments::TransactionArgs;
@@ -16,9 +19,6 @@ use crate::command::consortium::references::IdOrLabel;
 use crate::command::consortium::release::percent;
 use crate::command::consortium::request::UseArgs;
 use crate::command::consortium::selection;
-use crate::command::extract_summary::lost_columns_line;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::unusable;
 use crate::signer::Signer;
 
@@ -34,7 +34,7 @@ pub struct PreviewArgs {
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// The criteria, period, columns and precisions, in TOML [default: all that the contract gives]
-    #[arg(long, alias = "needs", value_name = "FILE")]
+    #[arg(long, value_name = "FILE")]
     select: Option<PathBuf>,
     #[command(flatten)]
     used: UseArgs,

@@ -10,6 +10,11 @@ use medveil_ledger::template::{Particulars, Template};
 use medveil_ledger::terms::{Approvals, ConsentMode, OnWithdrawal, ReleaseModel, Terms};
 use medveil_ledger::vocabulary::{Condition, DataClass, Purpose};
 use medveil_ledger::{ChainId, Digest, OrganisationId};
+use medveil_steward::command::plan_file::load_plan;
+use medveil_steward::command::text_file;
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -17,11 +22,6 @@ use crate::command::consortium::arguments::{
     bounded, digest_of, millionths, parse_epsilon, parse_span, vocabulary,
 };
 use crate::command::consortium::references::{IdOrLabel, Recipient, recipients};
-use crate::command::plan_file::load_plan;
-use crate::command::text_file;
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::Signer;
 
 /// The terms of a contract.
@@ -81,7 +81,7 @@ pub struct TermsArgs {
     #[arg(long, requires = "answers")]
     pub noise: bool,
     /// The timeout for each step of a job, after which a hospital is dropped [default: 10m]
-    #[arg(long, alias = "patience", value_name = "SPAN")]
+    #[arg(long, value_name = "SPAN")]
     #[arg(requires = "answers", value_parser = parse_span)]
     pub timeout: Option<u64>,
     /// The study, as SPONSOR/LABEL

@@ -9,11 +9,11 @@ use medveil_incidents::{Case, Exposure, Impact};
 use medveil_ledger::Genesis;
 use medveil_node::Folder;
 use medveil_response::{Inquiry, PatientList};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::papers::fail;
 use super::responder::{Mode, Responder};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::unusable;
 
 /// The result of an inquiry.

@@ -21,14 +21,14 @@ use medveil_incidents::{Case, Duty, Emergency, Holder, Impact, Law, Progress, St
 use medveil_ledger::{ChainId, Digest, Genesis, ObjectRef, OrganisationId};
 use medveil_node::{AccountKey, clock};
 use medveil_protocol::paths;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use self::papers::Papers;
 use self::responder::{Mode, Responder};
 use super::arguments::{parse_span, vocabulary};
 use super::references::IdOrLabel;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::{IntoFailure as _, unusable};
 use crate::signer::{SignArgs, Signer};
@@ -220,7 +220,7 @@ pub fn new_case(
     object: ObjectRef,
     organisation: OrganisationId,
 ) -> Result<Case, Failure> {
-    let salt = Digest(*crate::command::random()?);
+    let salt = Digest(*medveil_steward::command::random()?);
     Ok(Case::new(emergency, object, organisation, clock::now_ms(), salt))
 }
 

@@ -7,10 +7,10 @@ use medveil_errors::Coded as _;
 use medveil_incidents::{Case, Notice, sha256};
 use medveil_ledger::{AccountId, Digest, Suite};
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::unusable;
 
 /// The statement, in a real case and in a drill.

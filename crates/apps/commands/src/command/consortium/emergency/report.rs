@@ -7,13 +7,13 @@ use clap::Args;
 use medveil_incidents::{Checked, DRILL, Dossier, DossierError};
 use medveil_ledger::IncidentId;
 use medveil_response::Inquiry;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use super::super::evidence;
 use super::papers::{Papers, read_text};
 use super::responder::Terminal;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 
 /// `medveil incident export`.
@@ -59,7 +59,12 @@ pub fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
     let checked = inquiry.dossier.prove(&genesis).map_err(|fault| {
         Failure::Refused(fault.words().in_language(console.language()).to_owned())
     })?;
-    crate::command::write_new(&args.out, checked.page().as_bytes(), args.overwrite, true)?;
+    medveil_steward::command::write_new(
+        &args.out,
+        checked.page().as_bytes(),
+        args.overwrite,
+        true,
+    )?;
     match args.json {
         true => console.json(&summary(&checked)),
         false => console.print(format_args!("{}: {}", args.out.display(), line(&checked, console))),

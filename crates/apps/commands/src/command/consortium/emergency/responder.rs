@@ -9,15 +9,15 @@ use medveil_ledger::role::KeyUse;
 use medveil_ledger::state::account::{Account, KeySet};
 use medveil_ledger::{AccountId, Action, Digest, Genesis, ObjectRef, PublicKey, Suite, Text};
 use medveil_protocol::{Record, paths};
-pub use medveil_response::drill_note;
+use medveil_response::drill_note;
 use medveil_response::{Api, ErrorKind, Frontend, Response, Signed};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use super::super::output::{find, get};
 use super::papers::Papers;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, refusal};
 

@@ -12,6 +12,8 @@ use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::request::Request;
 use medveil_protocol::{Record, paths};
 use medveil_run::Stage;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::super::arguments::parse_span;
@@ -22,8 +24,6 @@ use super::submit::secret_of;
 use super::{SECRET, in_words, names, stage};
 use crate::command::consortium::labels;
 use crate::command::omop::shares::Statement;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 

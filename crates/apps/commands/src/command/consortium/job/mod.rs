@@ -16,6 +16,8 @@ use medveil_ledger::state::job::{Job, JobEnd, JobFault, JobQuestion};
 use medveil_ledger::state::request::Request;
 use medveil_ledger::{OrganisationId, RequestId};
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_words::words;
 use serde_json::{Value, json};
 
@@ -23,8 +25,6 @@ use self::question::AnyQuestion;
 use super::arguments::{ListArgs, ReadOnlyArgs};
 use super::labels::{self, Label as _};
 use super::output::{self, decode, find, get};
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// The commands for jobs of a consortium.
 #[derive(Subcommand, Debug)]
@@ -141,6 +141,13 @@ pub fn in_words(job: &Job, console: &Console) -> String {
         let why = fault(why, console);
         said += console
             .text(&format!("; without {hospital}: {why}"), &format!("；{hospital} 退出：{why}"));
+    }
+    if job.dropped.values().any(|why| *why == JobFault::BadMessage) {
+        said += console.text(
+            "; if a hospital runs an earlier version of Medveil, upgrade it and submit the query \
+             again",
+            "；若有医院仍在使用旧版 Medveil，请升级后重新提交查询",
+        );
     }
     said
 }

@@ -9,9 +9,8 @@ use medveil_jobs::{JobError, Query};
 use medveil_ledger::Digest;
 use medveil_ledger::action::JobSubmit;
 use medveil_report::Words;
-
-use crate::command::text_file;
-use crate::failure::Failure;
+use medveil_steward::command::text_file;
+use medveil_steward::failure::Failure;
 
 /// A question about tables, or about genotypes.
 pub enum AnyQuestion {
@@ -42,11 +41,10 @@ impl AnyQuestion {
                 return Err(phrase!(
                     "expected a .toml file in the query's folder",
                     "应为查询所在文件夹中的 .toml 文件"
-                )
-                .into());
+                ));
             }
             read_text(&path.with_file_name(file), MAX_TEXT_BYTES)
-                .map_err(|error| String::from(error.to_message()))
+                .map_err(|error| error.to_message())
         };
         Ok(Self::Tables(Query::parse_with(&text, load).map_err(text_file::invalid(path))?.into()))
     }

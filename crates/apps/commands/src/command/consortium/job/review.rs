@@ -6,13 +6,13 @@ use medveil_ledger::RequestId;
 use medveil_ledger::action::RequestVote;
 use medveil_ledger::state::job::Job;
 use medveil_protocol::{HeldAnswer, List, Record, SmallSelections, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::super::arguments::{ReadOnlyArgs, TransactionArgs};
 use super::super::output::{self, get};
 use super::in_words;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, done};
 

@@ -15,6 +15,9 @@ use medveil_ledger::state::request::Ask;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{Digest, RequestId};
 use medveil_protocol::{AnswerKey, AnswerKeyRequest, Record, build, paths};
+use medveil_steward::command::random;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_vault::committee::OneTimeSecret;
 use serde_json::json;
 
@@ -28,9 +31,6 @@ use super::SECRET;
 use super::question::AnyQuestion;
 use crate::command::consortium::labels;
 use crate::command::consortium::request::decision;
-use crate::command::random;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Receipt, Signer, done};
 
@@ -249,7 +249,7 @@ mod tests {
 
     #[test]
     fn a_question_that_names_a_person_does_not_reach_the_ledger() {
-        let console = Console::new(Some(crate::console::Lang::En));
+        let console = Console::new(Some(medveil_steward::console::Lang::En));
         for (name, template) in medveil_jobs::TEMPLATES {
             let question = Query::parse(template).unwrap();
             let text = public_text(&question, &console).unwrap_or_else(|e| panic!("{name}: {e}"));

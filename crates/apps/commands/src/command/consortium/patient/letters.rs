@@ -20,17 +20,17 @@ use medveil_ledger::state::patient::{Enrolment, Patient};
 use medveil_ledger::{AccountId, Body, Transaction};
 use medveil_protocol::enrolment::Code;
 use medveil_protocol::{Record, paths};
+use medveil_steward::args::RunArgs;
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use qrcode::QrCode;
 use qrcode::render::svg;
 use serde_json::json;
 
-use crate::args::RunArgs;
 use crate::command::consortium::arguments::{TransactionArgs, bounded, parse_span};
 use crate::command::consortium::register::{Hospital, failed, some_rows};
 use crate::command::consortium::{evidence, output};
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::{IntoFailure as _, problem_text, unusable};
 use crate::signer::{Receipt, Signer, refusal};
 
@@ -77,8 +77,9 @@ struct Letter {
 
 pub(super) fn run(args: &LettersArgs, console: &Console) -> Result<(), Failure> {
     let never = AtomicBool::new(false);
-    let mut ids = patient_ids(&args.file, &crate::command::job(&args.run, &never, &|_| ()))
-        .map_err(failed)?;
+    let mut ids =
+        patient_ids(&args.file, &medveil_steward::command::job(&args.run, &never, &|_| ()))
+            .map_err(failed)?;
     let mut unknown: HashSet<String> = ids.iter().cloned().collect();
     if unknown.len() > MAX_LETTERS {
         return Err(Failure::invalid(message!(

@@ -16,6 +16,9 @@ use medveil_ledger::{AccountId, PublicKey};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_protocol::enrolment::Code;
 use medveil_protocol::paths;
+use medveil_steward::command::random;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 use zeroize::Zeroizing;
 
@@ -23,9 +26,6 @@ use self::record::Record;
 use super::account::SuiteArg;
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs, bounded, parse_span};
 use super::output::{self, get};
-use crate::command::random;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::{IntoFailure as _, refused};
 use crate::signer::{Signer, done};
@@ -253,7 +253,7 @@ fn invite(args: &InviteArgs, console: &Console) -> Result<(), Failure> {
     let text = code.text();
     // The code is saved before the handle is made, so that no handle exists whose code is lost.
     if let Some(file) = &args.code_out {
-        crate::command::write_new(file, format!("{}\n", *text).as_bytes(), false, true)?;
+        medveil_steward::command::write_new(file, format!("{}\n", *text).as_bytes(), false, true)?;
     }
     let answer = signer
         .act(PatientInvite { code: key, until_ms, guardians }, console)

@@ -10,9 +10,9 @@ use medveil_ledger::state::patient::{Enrolment, Patient};
 use medveil_ledger::{AccountId, ChainId, OrganisationId};
 use medveil_node::Folder;
 use medveil_protocol::paths;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::{IntoFailure as _, unusable};
 use crate::signer::Signer;
 

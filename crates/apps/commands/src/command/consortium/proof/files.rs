@@ -9,13 +9,12 @@ use medveil_ledger::bounded::OpaqueBytes;
 use medveil_ledger::state::credential::CredentialKey;
 use medveil_ledger::state::offer::Offer;
 use medveil_ledger::{ChainId, Digest, OrganisationId};
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// The largest file: an offer with about 200,000 revocations.
 const MAX_BYTES: u64 = 32 << 20;

@@ -11,9 +11,8 @@ mod report;
 pub mod wallet;
 
 use clap::{Args, Subcommand};
-
-use crate::console::Console;
-use crate::failure::Failure;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 /// `medveil proof`.
 #[derive(Args, Debug)]

@@ -6,11 +6,10 @@ use clap::Args;
 use medveil_custodian::credential_records::{self, Found, ReadError};
 use medveil_omop::Mapping;
 use medveil_run::temporary::PrivateFolder;
+use medveil_steward::command::plan_file::load_schema;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_table::Job;
-
-use crate::command::plan_file::load_schema;
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// The columns of tables. Those that are not named are recognised.
 #[derive(Args, Clone, Debug, Default)]
@@ -74,7 +73,6 @@ impl Columns {
                 "没有同时含患者与诊断或结果的表；请用 --subject 以及 --code、\
                  --measure 或 --test 和 --value 指定列",
             )),
-            error => Failure::unusable(error),
         })
     }
 }

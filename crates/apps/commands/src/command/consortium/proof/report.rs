@@ -5,11 +5,11 @@ use medveil_deid_core::detect::Language;
 use medveil_facts::{Comparison, Condition, Fact};
 use medveil_ledger::state::offer::Offer;
 use medveil_report::html::{document, name, say};
+use medveil_steward::console::Console;
 use medveil_words::{Text, Words, words};
 
 use super::super::evidence::time;
 use super::files::OfferFile;
-use crate::console::Console;
 
 /// The asker, the purpose and the conditions; `None` if the question cannot be read.
 pub(super) fn asked(offer: &Offer, console: &Console) -> Option<String> {

@@ -9,15 +9,15 @@ use medveil_ledger::action::ProofVerify;
 use medveil_ledger::bounded::OpaqueBytes;
 use medveil_node::clock;
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_steward::command::random;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::super::linkage::check_free;
 use super::files::{CredentialsFile, OfferFile, Paper as _, RequestFile};
 use super::hospital::{own_holder, seed};
 use super::report;
-use crate::command::random;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::unusable;
 
 /// `medveil proof request`.

@@ -10,13 +10,13 @@ use medveil_ledger::state::register::Register;
 use medveil_ledger::{Canonical as _, Versioned};
 use medveil_protocol::register::RegisterExtract;
 use medveil_protocol::{StateValue, WithProof, build, paths};
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::{Hospital, failed};
 use crate::command::consortium::output::get;
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 
 /// `medveil consent extract`.

@@ -7,12 +7,12 @@ use medveil_custodian::register::{Hold, HoldCause};
 use medveil_custodian::store::Store;
 use medveil_deid_core::cell::identity;
 use medveil_errors::message;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use super::Hospital;
 use crate::command::consortium::output;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 
 /// `medveil consent holds`.

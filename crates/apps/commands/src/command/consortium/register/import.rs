@@ -20,16 +20,16 @@ use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::patient::Patient;
 use medveil_ledger::{Digest, OrganisationId};
 use medveil_protocol::{Record, paths};
+use medveil_steward::args::RunArgs;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_table::Job;
 use serde::Serialize;
 use serde_json::json;
 
 use super::holds::advice_on_loss;
 use super::{Hospital, failed, note_unchecked_ids, some_rows};
-use crate::args::RunArgs;
 use crate::command::consortium::arguments::{TransactionArgs, digest_of};
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, refusal};
 
@@ -160,7 +160,7 @@ pub(crate) struct Report<'a> {
 /// Imports files as one batch.
 pub fn import(args: &ImportArgs, console: &Console) -> Result<(), Failure> {
     let never = AtomicBool::new(false);
-    let job = crate::command::job(&args.run, &never, &|_| ());
+    let job = medveil_steward::command::job(&args.run, &never, &|_| ());
     let report = import_files(&args.files, &args.batch, &args.confirmations, &job, console)?;
     report.print(args.batch.common.json, console)
 }

@@ -16,10 +16,9 @@ use medveil_custodian::{CustodianError, Reader as _, Settings, preview};
 use medveil_errors::message;
 use medveil_ledger::OrganisationId;
 use medveil_node::Folder;
-use medveil_steward::node_errors::incomplete_register;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::unusable;
 use crate::signer::Signer;
 
@@ -111,6 +110,18 @@ pub(super) fn failed(error: RegisterError) -> Failure {
         RegisterError::Incomplete { batch } => incomplete_register(batch),
         error => Failure::unusable(error),
     }
+}
+
+fn incomplete_register(batch: u64) -> Failure {
+    Failure::refusal(message!(
+        "custodian.register_incomplete",
+        "the consent register does not match batch {batch} on the ledger; nothing was \
+         changed. First repeat the imports and records since the backup, in their order. \
+         If some are lost, use `consent import --accept-loss`",
+        "知情同意登记簿与账本上的第 {batch} 批不符，未作任何更改。\
+         请先按原顺序重做备份之后的导入和代录；\
+         如有记录无法找回，请用 `consent import --accept-loss`"
+    ))
 }
 
 /// Lists the first few row numbers.

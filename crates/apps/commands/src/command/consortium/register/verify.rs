@@ -12,12 +12,12 @@ use medveil_ledger::state::Record as _;
 use medveil_ledger::state::register::Register;
 use medveil_ledger::{Canonical as _, Digest, Genesis, Versioned};
 use medveil_protocol::register::{DecisionKind, RegisterExtract, tree};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::json;
 
 use crate::command::consortium::arguments::digest_of;
 use crate::command::consortium::{evidence, output};
-use crate::console::Console;
-use crate::failure::Failure;
 
 /// `medveil consent verify`.
 #[derive(Args, Debug)]

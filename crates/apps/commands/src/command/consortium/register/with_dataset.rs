@@ -6,14 +6,14 @@ use std::sync::atomic::AtomicBool;
 use clap::Args;
 use medveil_custodian::persons::Declaration;
 use medveil_errors::message;
+use medveil_steward::command::cores;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_table::{Hints, Job};
 
 use super::Hospital;
 use super::import::{BatchArgs, Confirmations, Report, import_files};
 use crate::command::consortium::arguments::TransactionArgs;
-use crate::command::cores;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::signer::{SignArgs, Signer};
 

@@ -9,15 +9,15 @@ use medveil_ledger::OrganisationId;
 use medveil_ledger::action::{SandboxEnd, SandboxEnrol, SandboxOpen};
 use medveil_ledger::state::sandbox::{Finding, Supervision};
 use medveil_protocol::{Record, SandboxRecord, paths};
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use self::report::Report;
 use super::arguments::{ListArgs, ReadOnlyArgs, TransactionArgs, digest_of, vocabulary};
 use super::labels::Label as _;
 use super::output::{self, decode, get, text};
 use super::references::IdOrLabel;
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::Signer;
 
 /// `medveil sandbox`.

@@ -6,13 +6,13 @@ use medveil_client::Client;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::{ContractId, event};
 use medveil_protocol::{Event, List, Record, SandboxRecord, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::Serialize;
 
 use super::super::evidence::time;
 use super::super::output::{get, text};
 use crate::command::consortium::labels::Label as _;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 
 /// Events that the report lists one by one. All others are counted.

@@ -11,14 +11,14 @@ use medveil_ledger::{ReleaseId, RequestId};
 use medveil_omop::{PoolOptions, Shares};
 use medveil_protocol::{Record, RequestRecord, paths};
 use medveil_steward::command::enclave::PlainTables;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::super::output::get;
 use super::super::release_files::take;
 use super::{ServeArgs, pooled};
 use crate::command::omop::pool::pool;
-use crate::console::Console;
 use crate::custody_client::connect;
-use crate::failure::Failure;
 
 pub(super) fn run(args: &ServeArgs, project: RequestId, console: &Console) -> Result<(), Failure> {
     let folder = args.folder.join(project.to_string());

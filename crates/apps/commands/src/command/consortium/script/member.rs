@@ -10,6 +10,8 @@ use medveil_ledger::{ContractId, Digest, RequestId};
 use medveil_protocol::{RequestRecord, RunnerMessage, build, paths};
 use medveil_steward::command::enclave::runs::{print_held, print_run, print_trial};
 use medveil_steward::command::enclave::write;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
@@ -17,8 +19,6 @@ use super::super::arguments::bounded;
 use super::super::output::decode;
 use super::super::request_lookup::IdOrContract;
 use super::Target;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::Signer;
 

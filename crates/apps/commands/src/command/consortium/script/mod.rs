@@ -25,11 +25,11 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use medveil_ledger::RequestId;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use self::member::Connection;
 use super::request_lookup::IdOrContract;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::signer::{SignArgs, Signer};
 

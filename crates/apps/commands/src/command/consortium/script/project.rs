@@ -20,12 +20,12 @@ use medveil_ledger::state::hosting::ScriptRun;
 use medveil_ledger::{AccountId, Digest, ObjectRef, ReleaseId, RequestId};
 use medveil_protocol::{HostedProject, OpenRun, Record, RequestRecord, StudySummary, build, paths};
 use medveil_steward::command::enclave::write;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::super::arguments::bounded;
 use super::super::output::{get, join};
 use super::proofs;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::signer::{Signer, refusal};
 
 pub(super) struct Project {

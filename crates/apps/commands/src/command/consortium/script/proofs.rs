@@ -14,11 +14,11 @@ use medveil_ledger::state::hosting::ScriptRun;
 use medveil_ledger::{AccountId, Digest, Genesis, ObjectRef, Outcome};
 use medveil_protocol::paths;
 use medveil_steward::command::text_file;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 
 use super::super::output::join;
 use super::project::releases;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 
 /// The proofs of a run's start and of its approvals: evidence files in hexadecimal.

@@ -15,12 +15,12 @@ use medveil_enclave::{Member, Role, Sandbox, remote};
 use medveil_errors::Coded as _;
 use medveil_ledger::{ObjectRef, RequestId};
 use medveil_protocol::{Empty, List, RunnerCall, RunnerReply, RunnerReport, build, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::Value;
 
 use super::ServeArgs;
 use super::project::Project;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::Signer;
 
@@ -33,7 +33,7 @@ struct Runner {
 }
 
 pub(super) fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
-    let stop = crate::signals::service();
+    let stop = medveil_steward::signals::service();
     Sandbox::default().run(&["true"], Vec::new(), &stop).map_err(Failure::invalid)?;
     let signer = Arc::new(super::signer(&args.node, console)?);
     signer.state(console)?;

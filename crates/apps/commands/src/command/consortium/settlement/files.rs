@@ -5,8 +5,7 @@ use medveil_ledger::Digest;
 use medveil_ledger::fen::yuan;
 use medveil_ledger::state::settlement::Settlement;
 use medveil_ledger::state::tariff::Reward;
-
-use crate::failure::Failure;
+use medveil_steward::failure::Failure;
 
 /// The readers of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

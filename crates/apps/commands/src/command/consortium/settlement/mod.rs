@@ -15,6 +15,9 @@ use medveil_ledger::state::settlement::Settlement;
 use medveil_ledger::{AccountId, ChainId, Digest};
 use medveil_node::Folder;
 use medveil_protocol::{Earnings, Record, TariffRecord, paths};
+use medveil_steward::command::write_new;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
 
 use self::files::Form;
@@ -23,9 +26,6 @@ use super::labels::Label as _;
 use super::output::{self, decode, get};
 use super::references::IdOrLabel;
 use super::tariff::digest_of_reference;
-use crate::command::write_new;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::unusable;
 use crate::signer::Signer;
 

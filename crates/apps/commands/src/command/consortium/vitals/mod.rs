@@ -10,15 +10,15 @@ use medveil_ledger::state::patient::Patient;
 use medveil_ledger::{AccountId, Slug};
 use medveil_node::clock;
 use medveil_protocol::{Record, paths};
+use medveil_steward::command::random;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_vitals::device::Device;
 use medveil_vitals::sealing::Batch;
 use medveil_vitals::store::{Standing, Store};
 use serde_json::{Map, Value, json};
 
 use super::{evidence, output};
-use crate::command::random;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
 
@@ -92,7 +92,7 @@ pub struct PairArgs {
     pub dir: PathBuf,
     /// The usual interval between readings, in seconds; three times as long counts as a gap
     #[arg(
-        long = "interval", alias = "every", value_name = "SECONDS", default_value_t = 60,
+        long = "interval", value_name = "SECONDS", default_value_t = 60,
         value_parser = clap::value_parser!(i64).range(1..=604_800)
     )]
     pub every: i64,

@@ -14,6 +14,10 @@ use medveil_ledger::{ChainId, CustodyId, Digest, Key, Slug};
 use medveil_node::clock;
 use medveil_node::custodian::deposit_folder;
 use medveil_protocol::{Record, paths};
+use medveil_steward::command::plan_file::load_plan;
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
+use medveil_steward::signals;
 use medveil_vitals::gateway::{Gateway, Settings};
 use medveil_vitals::mqtt::Broker;
 use medveil_vitals::permit::Ledger;
@@ -23,10 +27,6 @@ use super::super::custody::custody_client;
 use super::super::output;
 use super::super::references::IdOrLabel;
 use super::refused;
-use crate::command::plan_file::load_plan;
-use crate::console::Console;
-use crate::failure::Failure;
-use crate::signals;
 use crate::signer::{SignArgs, Signer};
 
 /// `medveil vitals serve`.

@@ -14,6 +14,8 @@ use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{AccessId, DatasetId, ReleaseId, RequestId};
 use medveil_node::clock;
 use medveil_protocol::{Record, paths};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_vitals::permit::ViewingRefusal;
 use medveil_vitals::ticket::Ticket;
 use serde_json::{Value, json};
@@ -21,8 +23,6 @@ use serde_json::{Value, json};
 use super::super::output::{get, text};
 use super::refused;
 use crate::command::consortium::labels;
-use crate::console::Console;
-use crate::failure::Failure;
 use crate::node_failure::{IntoFailure as _, unusable};
 use crate::signer::{SignArgs, Signer};
 

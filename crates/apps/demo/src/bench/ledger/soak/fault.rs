@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use medveil_commands::failure::Failure;
+use medveil_steward::failure::Failure;
 use medveil_words::Text;
 use rustix::process::{Pid, Signal, kill_process};
 

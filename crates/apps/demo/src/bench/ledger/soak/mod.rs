@@ -21,11 +21,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use medveil_commands::console::Console;
-use medveil_commands::failure::Failure;
 use medveil_commands::node_failure::IntoFailure as _;
 use medveil_ledger::OrganisationId;
 use medveil_protocol::{NodeStatus, Readiness};
+use medveil_steward::console::Console;
+use medveil_steward::failure::Failure;
 use medveil_words::{Words, words};
 use serde_json::{Value, json};
 
@@ -358,7 +358,7 @@ impl SoakResult<'_> {
             "answers_without_success": self.workload.answers(),
             "environment": {
                 "nodes": args.nodes, "minutes": args.minutes, "rate": args.rate, "seed": args.seed,
-                "cores": medveil_commands::command::cores(), "load_average": load_average(),
+                "cores": medveil_steward::command::cores(), "load_average": load_average(),
             },
         })
     }

@@ -1,10 +1,9 @@
-//! The steward's arguments, and what `medveil` adds to them.
+//! The arguments that `medveil` adds to the steward's commands.
 
 use clap::ValueEnum;
-pub use medveil_steward::args::*;
 use medveil_steward::extension::Extension;
 
-use super::ThisBuild;
+use crate::ThisBuild;
 
 /// `medveil deid`.
 pub type DeidArgs = medveil_steward::args::DeidArgs<<ThisBuild as Extension>::LinkArgs>;
