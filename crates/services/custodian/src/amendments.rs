@@ -11,15 +11,16 @@ use std::sync::Arc;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::extract::Extract;
+use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Plan, Unmatched};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_ledger::{DatasetId, ReleaseId, RequestId};
-use medveil_run::{Request, check_dataset, index_dataset};
+use medveil_run::{DatasetError, Request, check_dataset, index_dataset};
 use medveil_schema::{Column, Identifiers, Index, Schema, Table, ValueType};
 use serde::{Deserialize, Serialize};
 
+use crate::changes::file_at;
 use crate::credential_records::this_year;
 use crate::custodian::Custodian;
 use crate::error::JobError;
@@ -31,6 +32,7 @@ use crate::models::Models;
 use crate::placed::is_compound;
 use crate::plans;
 use crate::project::continuation::first_request;
+use crate::project::precedent::KeyForm;
 use crate::project::removals::Removals;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
@@ -56,13 +58,19 @@ struct TableAmendments {
     /// The period at whose ends shifted dates are truncated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     period: Option<medveil_schema::Period>,
+    /// What the project's earlier deliveries have settled. One file has it for all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    precedent: Option<Precedent>,
+    /// The columns whose pseudonyms would differ from those of the earlier deliveries.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    key_forms: BTreeMap<String, KeyForm>,
 }
 
 /// The result of checking a dataset under a plan.
 #[derive(Default)]
 pub(crate) struct Checked {
     pub(crate) amendments: Amendments,
-    /// `None` if the plan's rules have no check.
+    /// `None` if the dataset has no tables.
     pub(crate) open_questions: Option<usize>,
     /// Those of all patients, consenting or not, for the residual check.
     pub(crate) identifiers: Option<Arc<Identifiers>>,
@@ -78,17 +86,24 @@ impl Amendments {
     /// Whether all changes fit the registered schema, and lower no protection under the plan.
     pub(crate) fn are_allowed(&self, files: &[SchemaFile], plan: &Plan) -> bool {
         self.0.iter().all(|(path, table)| {
-            let file = files.iter().find(|file| file.path == *path);
-            let Some(model) = file.and_then(|file| file.model(plan)) else { return false };
-            Rules::of_plan(plan).checks_release
-                && table.columns.iter().all(|(new, _)| {
-                    let old = model.columns.iter().find(|old| old.name == new.name);
-                    match old {
-                        Some(old) => protects_as_well(plan, path, old, new),
-                        None => may_add(plan, model, new),
-                    }
-                })
+            let Some(file) = file_at(files, path) else { return false };
+            let Some(model) = file.model() else {
+                return *table
+                    == TableAmendments { precedent: table.precedent, ..Default::default() };
+            };
+            table.columns.iter().all(|(new, _)| {
+                let old = model.columns.iter().find(|old| old.name == new.name);
+                match old {
+                    Some(old) => protects_as_well(plan, path, old, new),
+                    None => may_add(plan, model, new),
+                }
+            })
         })
+    }
+
+    /// Whether they make a delivery follow earlier ones.
+    pub(crate) fn has_precedent(&self) -> bool {
+        self.0.values().any(|table| table.precedent.is_some() || !table.key_forms.is_empty())
     }
 
     pub(crate) fn apply(&self, files: &mut [SchemaFile]) {
@@ -98,7 +113,17 @@ impl Amendments {
             file.outliving.clone_from(&table.outliving);
             file.last_years.clone_from(&table.last_years);
             file.period = table.period;
+            file.precedent = table.precedent;
+            file.key_forms.clone_from(&table.key_forms);
         }
+    }
+
+    pub(crate) fn set_precedent(&mut self, file: &str, precedent: Precedent) {
+        self.0.entry(file.to_owned()).or_default().precedent = Some(precedent);
+    }
+
+    pub(crate) fn set_key_form(&mut self, file: &str, column: &str, form: KeyForm) {
+        self.0.entry(file.to_owned()).or_default().key_forms.insert(column.to_owned(), form);
     }
 
     /// Gives a column a new model, and further common dates.
@@ -112,10 +137,10 @@ impl Amendments {
         columns.push((model, common_dates));
     }
 
-    /// Adds the common dates that the registration lacks, since it follows rules 3.
-    fn add_common_dates(&mut self, plan: &Plan, file: &SchemaFile, index: &Index) {
+    /// Adds the common dates that the registration lacks, since it knows no plan.
+    fn add_common_dates(&mut self, file: &SchemaFile, index: &Index) {
         let registered: BTreeMap<_, _> = file.common_dates().collect();
-        for column in file.model(plan).into_iter().flat_map(|model| &model.columns) {
+        for column in file.model().into_iter().flat_map(|model| &model.columns) {
             let known = registered.get(&column.name).map_or(&[][..], Vec::as_slice);
             let new = index.common_dates(column).iter().filter(|day| !known.contains(day));
             let dates: Vec<_> = new.map(|day| day.to_iso()).collect();
@@ -152,21 +177,19 @@ impl Amendments {
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Checks a version of a dataset under a plan, and amends its schema. What the request's
-    /// earlier deliveries have [removed](crate::project::removals) stays removed.
+    /// deliveries before this `number` have [removed](crate::project::removals) stays removed, and
+    /// their [pseudonyms](crate::project::precedent) stay too.
     pub(crate) fn amend(
         &self,
-        asked_in: RequestId,
+        (asked_in, number): (RequestId, u64),
         (id, version): (DatasetId, u64),
         dataset: &mut Dataset,
         plan: &Plan,
     ) -> Result<Checked, JobError> {
-        if !Rules::of_plan(plan).checks_release || !plan.infers_schema() {
-            return Ok(Checked::default());
-        }
         let settings = self.dataset(id)?.0;
         let (inputs, patient) = ([self.copy(settings, version)], &settings.patient);
         let job = reading(&inputs[0], &self.settings)?;
-        let mut tables = dataset.schema.iter().filter_map(|file| file.model(plan)).peekable();
+        let mut tables = dataset.schema.iter().filter_map(|file| file.model()).peekable();
         let has_tables = tables.peek().is_some();
         let has_patient = tables.any(|table| table.position(patient).is_some());
         let mut agreed = plans::without_case(plan).requiring_confirmed(false);
@@ -174,13 +197,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let first = first_request(&self.ledger, asked_in, id)?.unwrap_or(asked_in);
         let earlier = self.store.removals_before(ReleaseId::derive(first, id), version)?;
         let confirmed = dataset.schema.iter().filter_map(|file| file.confirmed.clone());
-        let recalled = Removals::recall(&earlier, &dataset.schema, plan);
+        let recalled = Removals::recall(&earlier, &dataset.schema);
+        let precedent = self.precedent((asked_in, number), id, plan)?;
         let now = chrono::Utc::now().timestamp().unsigned_abs();
         // Nothing is released under this key.
         let key = MasterKey::from_bytes([0; 32]);
-        let study = Study::new(&key, "check", plan.head.suite, None).in_year_of(now).with_extract(
-            Extract::declared(Schema::new(confirmed.collect())).with_recalled(recalled),
-        );
+        let study = Study::new(&key, "check", plan.head.suite, None)
+            .in_year_of(now)
+            .following(precedent.study)
+            .with_extract(
+                Extract::declared(Schema::new(confirmed.collect())).with_recalled(recalled),
+            );
         let request = Request {
             inputs: &inputs,
             plan: &agreed,
@@ -194,7 +221,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             settled: &BTreeMap::new(),
         };
         let found = has_tables.then(|| check_dataset(&request, &job));
-        let found = found.transpose().map_err(unreadable)?;
+        let found = found.transpose().map_err(|error| match error {
+            // No export mends a plan whose `subject` the tables lack.
+            DatasetError::Subject { .. } => Reason::PlanFailed { fault: error.to_string() },
+            _ => unreadable(error),
+        })?;
         let mut amendments = Amendments::default();
         if let Some(found) = &found {
             for file in &dataset.schema {
@@ -208,17 +239,19 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         amendments.apply(&mut dataset.schema);
+
+        precedent.impose(&mut dataset.schema, &mut amendments, plan, patient);
         let models = Models::new(&dataset.schema, plan, patient);
         let index = index_dataset(&request, &models.schema(), &job).map_err(unreadable)?;
         for (at, file) in dataset.schema.iter().enumerate() {
-            amendments.add_common_dates(plan, file, &index);
+            amendments.add_common_dates(file, &index);
             let table = amendments.0.entry(file.path.clone()).or_default();
-            table.period = index.period().filter(|_| file.model(plan).is_some());
+            table.period = index.period().filter(|_| file.model().is_some());
             add_oldest(table, plan, (dataset, at), patient, &models, &index)?;
         }
         amendments.0.retain(|_, table| *table != TableAmendments::default());
         amendments.apply(&mut dataset.schema);
-        Removals::repeat(&earlier, &mut dataset.schema, &mut amendments, plan);
+        Removals::repeat(&earlier, &mut dataset.schema, &mut amendments);
         Ok(Checked {
             amendments,
             open_questions: found.as_ref().map(|found| found.questions.len()),
@@ -231,7 +264,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// release would show.
     pub(crate) fn amend_for_selection(
         &self,
-        request: RequestId,
+        delivery: (RequestId, u64),
         version: (DatasetId, u64),
         dataset: &mut Dataset,
         grant: &Grant,
@@ -241,7 +274,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if selection.is_some()
             && let Ok(plan) = with_needs(self.agreed_plan(grant)?, selection)
         {
-            self.amend(request, version, dataset, &plan)?;
+            self.amend(delivery, version, dataset, &plan)?;
         }
         Ok(())
     }
@@ -257,7 +290,7 @@ fn add_oldest(
     index: &Index,
 ) -> Result<(), Reason> {
     let file = &dataset.schema[at];
-    let mut columns = file.model(plan).into_iter().flat_map(|model| &model.columns);
+    let mut columns = file.model().into_iter().flat_map(|model| &model.columns);
     let has_ages = columns.any(|column| matches!(column.kind, Some(Kind::Age | Kind::BirthDate)));
     let top = plan.top_implied_age();
     let pools = has_ages && (top.is_some() || plan.top_age_at_last_date().is_some());
@@ -282,7 +315,7 @@ fn add_oldest(
 /// The columns of a table whose checked model differs from the registered one, and may replace it.
 fn changed_columns(plan: &Plan, file: &SchemaFile, found: &Schema) -> Vec<(Column, Vec<String>)> {
     let path = file.path.as_str();
-    let Some((registered, checked)) = file.model(plan).zip(found.table(path)) else {
+    let Some((registered, checked)) = file.model().zip(found.table(path)) else {
         return Vec::new();
     };
     let amendment = |(old, new): (&Column, &Column)| {
@@ -327,10 +360,7 @@ fn may_add(plan: &Plan, model: &Table, new: &Column) -> bool {
             || model.placed_in(host).next().is_none()
                 && protects_as_well(plan, &model.file, old, &as_column)
     };
-    Rules::of_plan(plan).describes_variables
-        && model.position(&new.name).is_none()
-        && new.key.is_none()
-        && place.hosts().iter().all(is_safe_in)
+    model.position(&new.name).is_none() && new.key.is_none() && place.hosts().iter().all(is_safe_in)
 }
 
 /// Whether a new model reads the same cells, and leaves in force what the steward has said.
@@ -344,9 +374,7 @@ fn is_same_variable(old: &Column, new: &Column) -> bool {
 
 /// Whether a plan protects a column under its `new` model at least as well as under its `old` one.
 fn protects_as_well(plan: &Plan, file: &str, old: &Column, new: &Column) -> bool {
-    if new.place != old.place
-        || Rules::of_plan(plan).describes_variables && !is_same_variable(old, new)
-    {
+    if new.place != old.place || !is_same_variable(old, new) {
         return false;
     }
     // Only a registration says who could know a confirmed column.
@@ -367,7 +395,7 @@ fn protects_as_well(plan: &Plan, file: &str, old: &Column, new: &Column) -> bool
 }
 
 /// What the plan's rules do to a column.
-fn change(plan: &Plan, file: &str, column: &Column) -> Change {
+pub(crate) fn change(plan: &Plan, file: &str, column: &Column) -> Change {
     Change::of(action(plan, file, column))
 }
 
@@ -417,7 +445,6 @@ mod tests {
             (json!({ "name": "unknown", "remove": true }), false),
         ] {
             assert_eq!(is_allowed("hipaa-safe-harbor", &column), is_more, "{column}");
-            assert!(!is_allowed("hipaa-safe-harbor@3", &column), "{column}");
         }
     }
 }

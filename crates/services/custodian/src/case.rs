@@ -7,17 +7,18 @@ use std::collections::BTreeSet;
 
 use medveil_deid_core::assess::required_class;
 use medveil_deid_core::plan::{Circumstance, Plan, Strength, builtin};
-use medveil_deid_core::rules::Rules;
-use medveil_ledger::DatasetId;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::exposure::{self, Exposure};
 use medveil_ledger::state::parameters::NEWEST_RULES;
+use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Obligations, Request};
 use medveil_ledger::template::Template;
 use medveil_ledger::vocabulary::DataClass;
+use medveil_ledger::{DatasetId, ReleaseId};
 use serde_json::json;
 
 use crate::ledger::{LedgerError, Reader, at, version};
+use crate::project::precedent::FormerRules;
 
 /// The level of the most sensitive datasets.
 const HIGHEST_LEVEL: u8 = 5;
@@ -27,9 +28,13 @@ pub(crate) fn plan_for(
     ledger: &dyn Reader,
     agreed: Plan,
     (request, obligations): (&Request, &Obligations),
+    release: ReleaseId,
     (dataset, number): (DatasetId, u64),
 ) -> Result<Plan, LedgerError> {
     if agreed.privacy.as_ref().is_none_or(|privacy| privacy.strength == Strength::Fixed) {
+        if began_as_agreed(ledger, release, &agreed)? {
+            return Ok(agreed);
+        }
         return Ok(within_limit(agreed, obligations.max_risk_ppm));
     }
     let source = version::<Registered>(ledger, &dataset, number)?;
@@ -56,8 +61,19 @@ pub(crate) fn plan_for(
     Ok(agreed.for_case(obligations.max_risk_ppm, circumstances.collect()))
 }
 
+/// Whether a project's first delivery met the contract's limit under rules that raised no k. A
+/// higher one would now change the values that its recipient has.
+fn began_as_agreed(
+    ledger: &dyn Reader,
+    release: ReleaseId,
+    agreed: &Plan,
+) -> Result<bool, LedgerError> {
+    let first = version::<Release>(ledger, &release, 1)?;
+    Ok(first.is_some_and(|first| FormerRules::of(&first.value, agreed) <= FormerRules::Schema))
+}
+
 /// Raises the k of a built-in plan to the contract's limit, since its releases would otherwise fail
-/// after the vote. Earlier versions of the plans keep their results.
+/// after the vote.
 fn within_limit(agreed: Plan, max_risk_ppm: u32) -> Plan {
     let name = agreed.head.name.as_str();
     let k = agreed.privacy.as_ref().and_then(required_class);
@@ -65,7 +81,7 @@ fn within_limit(agreed: Plan, max_risk_ppm: u32) -> Plan {
     let may_recode = k.is_some()
         || Template::ALL.iter().any(|template| template.plan(NEWEST_RULES) == name)
             && builtin::of_digest(&agreed.digest()).is_some();
-    let is_built_in = builtin::find(name).is_some() && Rules::of_plan(&agreed).checks_release;
+    let is_built_in = builtin::find(name).is_some();
     let is_enough = k.unwrap_or(1).saturating_mul(max_risk_ppm.into()) >= 1_000_000;
     if !is_built_in || !may_recode || is_enough {
         return agreed;

@@ -143,7 +143,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // The cohort binds the version, and a confirmed dictionary will come with a new one.
         require_confirmed(&self.agreed_plan(grant)?, &source.schema)?;
         self.amend_for_selection(
-            request,
+            (request, version),
             (dataset, dataset_version),
             &mut source,
             grant,

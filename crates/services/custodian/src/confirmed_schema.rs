@@ -42,7 +42,7 @@ impl ConfirmedSchema {
         let files = SchemaFile::parse(schema).unwrap_or_default();
         let mut tables = self.0.tables().iter();
         if let Some(fault) = tables.find_map(|table| placed::obstacle(table, &self.0)) {
-            return Err(Reason::Source { fault });
+            return Err(Reason::Source { fault: fault.to_string() });
         }
         self.check(&files).map_err(invalid)?;
         if files.iter().all(|file| file.confirmed.as_ref() == self.entry(file)) {

@@ -51,7 +51,7 @@ pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<Vec<Mess
     let mut notes = Vec::new();
     for query in queries(source)? {
         let (extract, losses) = database
-            .extract_with_losses(&query, &limits)
+            .extract(&query, &limits)
             .map_err(|error| Reason::Source { fault: format!("{}: {error}", source.address) })?;
         for loss in &losses {
             tracing::warn!("{}", loss.note());

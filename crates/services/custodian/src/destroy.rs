@@ -28,6 +28,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let release = latest::<Release>(&self.ledger, &id)?;
         if let Some(release) = &release {
             History::new(&self.store.db, id).forget_patients(release.version)?;
+            self.keep_precedent(release)?;
         }
         remove(&self.releases(id))?;
         if let Some(custody) = release.as_ref().and_then(|release| release.value.figures.custody) {

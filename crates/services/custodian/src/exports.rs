@@ -193,7 +193,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let changes = comparison.changes;
         if export.is_after_loss() {
-            let is_lost_version = fingerprint == registered.value.fingerprint;
+            // Its schema differs if another version of Medveil has registered it.
+            let is_lost_version = fingerprint.root == registered.value.fingerprint.root;
             let fault = fault.or_else(|| export.changed().filter(|_| !settings.watch));
             return Ok(match fault.filter(|_| !is_lost_version) {
                 Some(fault) => Verdict::Waits(fault),

@@ -6,20 +6,20 @@ use std::sync::{Arc, OnceLock};
 
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
 use medveil_ledger::vocabulary::DataClass;
 pub(crate) use medveil_run::formats::Layout;
 use medveil_run::formats::Structure;
 use medveil_schema::clinical::ClinicalRole;
 use medveil_schema::variables::Place;
-use medveil_schema::{Classifier, Column, Table};
+use medveil_schema::{Column, Table};
 use serde::Deserialize;
 
 use crate::completion::Completed;
 use crate::confirmed_schema::{names_link, overlay};
 use crate::persons::Issuer;
+use crate::project::precedent::KeyForm;
 use crate::reason::Reason;
 
 /// A file in the registered schema.
@@ -28,10 +28,10 @@ pub(crate) struct SchemaFile {
     pub(crate) path: String,
     pub(crate) format: String,
     columns: Vec<SchemaColumn>,
-    /// Absent from other formats than tables, and from registrations by earlier versions.
+    /// Absent from other formats than tables, and from registrations by Medveil 0.1 and 0.2.
     model: Option<Table>,
-    /// The model for plans with rules 4, if it differs. Whatever holds under any plan follows
-    /// `model`, so that auditors of earlier versions agree.
+    /// A better model, which registrations by Medveil 0.3 and 0.4 have beside the first. Their
+    /// consents and data classes follow `model`, and their releases this one.
     #[serde(rename = "model-4")]
     newer_model: Option<Table>,
     /// The steward's entry. Parsing lays it over `newer_model`.
@@ -50,6 +50,13 @@ pub(crate) struct SchemaFile {
     /// The period at whose ends dates are truncated. It is set by an amendment.
     #[serde(skip)]
     pub(crate) period: Option<medveil_schema::Period>,
+    /// What the project's earlier deliveries have settled. It is set by an amendment.
+    #[serde(skip)]
+    pub(crate) precedent: Option<Precedent>,
+    /// The columns whose pseudonyms must stay those of earlier deliveries. It is set by an
+    /// amendment.
+    #[serde(skip)]
+    pub(crate) key_forms: BTreeMap<String, KeyForm>,
     /// How the dataset was mapped to the common model. One of its files has it.
     pub(crate) mapping: Option<String>,
     /// The steward's corrections of data classes.
@@ -100,7 +107,7 @@ impl SchemaFile {
         self.completed.get_or_init(|| Completed::new(self))
     }
 
-    /// The steward's entry for a column, if it replaces the inferred ones under any plan.
+    /// The steward's entry for a column, if it replaces the inferred ones.
     pub(crate) fn described(&self, name: &str) -> Option<&Column> {
         let model = self.confirmed.as_ref().and(self.latest_model())?;
         model
@@ -119,15 +126,17 @@ impl SchemaFile {
         self.latest_model().into_iter().flat_map(move |model| model.placed_in(host))
     }
 
-    /// The table's model, if the plan uses one.
-    pub(crate) fn model(&self, plan: &Plan) -> Option<&Table> {
-        let is_newer = || Rules::of_plan(plan).classifier != Classifier::Version3;
-        let newer = self.amended.as_ref().or(self.newer_model.as_ref()).filter(|_| is_newer());
-        newer.or(self.model.as_ref()).filter(|_| plan.infers_schema())
+    /// The model that a release follows.
+    pub(crate) fn model(&self) -> Option<&Table> {
+        self.amended.as_ref().or(self.latest_model())
     }
 
-    /// Replaces the model of a column for plans with rules 4. The common dates are added to the
-    /// registered ones.
+    /// The first of the registered models, without the steward's entry.
+    pub(crate) fn first_model(&self) -> Option<&Table> {
+        self.model.as_ref()
+    }
+
+    /// Replaces the model of a column. The common dates are added to the registered ones.
     pub(crate) fn amend(&mut self, model: &Column, common_dates: &[String]) {
         self.amended = self.amended.take().or_else(|| self.latest_model().cloned());
         let columns = self.amended.iter_mut().flat_map(|table| &mut table.columns);
@@ -170,8 +179,8 @@ impl SchemaFile {
         Err(Reason::Source { fault })
     }
 
-    /// The model that ties rows to consents. It is the older one wherever that has an answer, so
-    /// that auditors of earlier versions agree, unless the steward has given another.
+    /// The model that ties rows to consents: the first wherever that has an answer, unless the
+    /// steward has given another. So every auditor ties a registration's rows alike.
     fn consent_model(&self) -> Option<&Table> {
         let is_overruled = self.confirmed.as_ref().is_some_and(names_link) || self.is_confirmed();
         let has_answer = |model: &&Table| model.patient.is_some() || is_unlinked(model);
@@ -214,9 +223,9 @@ impl SchemaFile {
         })
     }
 
-    /// The kinds of the columns, as the plan sees them.
-    pub(crate) fn kinds(&self, plan: &Plan) -> Arc<BTreeMap<String, Option<Kind>>> {
-        if let Some(model) = self.model(plan) {
+    /// The kinds of the columns, as a plan sees them.
+    pub(crate) fn kinds(&self) -> Arc<BTreeMap<String, Option<Kind>>> {
+        if let Some(model) = self.model() {
             let kinds = model.columns.iter().map(|column| (column.name.clone(), column.kind));
             return Arc::new(kinds.collect());
         }
@@ -224,6 +233,11 @@ impl SchemaFile {
             (column.name.clone(), column.kind.as_deref().and_then(Kind::from_name))
         };
         Arc::new(self.columns.iter().map(kind).collect())
+    }
+
+    /// The kind that a column's header and values suggest, whatever the models say.
+    pub(crate) fn detected_kind(&self, name: &str) -> Option<Kind> {
+        Kind::from_name(self.columns.iter().find(|column| column.name == name)?.kind.as_deref()?)
     }
 
     pub(crate) fn column_names(&self) -> impl Iterator<Item = &str> {
@@ -248,7 +262,7 @@ impl SchemaFile {
         self.column_names().any(|column| same_header(column, name))
     }
 
-    /// The kind of a column under any plan: as described, or by the oldest registered model.
+    /// The kind from which a column's classes follow: as described, or by the first model.
     pub(crate) fn content_kind(&self, name: &str) -> Option<Kind> {
         if let Some(column) = self.described(name) {
             return column.kind;
@@ -256,7 +270,7 @@ impl SchemaFile {
         if let Some(model) = &self.model {
             return model.columns[model.position(name)?].kind;
         }
-        Kind::from_name(self.columns.iter().find(|column| column.name == name)?.kind.as_deref()?)
+        self.detected_kind(name)
     }
 
     /// The key by which the model joins a column to others.

@@ -9,17 +9,19 @@ use std::sync::Arc;
 
 use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::extract::Extract;
+use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::needs::UnmetNeeds;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::record_set::RecordSet;
-use medveil_deid_core::rules::Rules;
 use medveil_errors::Message;
 use medveil_schema::parts::Owners;
 use medveil_schema::{Column, Identifiers, Index, Schema, Table, ValueType};
 
+use crate::changes::file_at;
 use crate::classes::scope::Scope;
 use crate::layout::{Layout, SchemaFile};
+use crate::project::precedent;
 use crate::records::patient_of;
 
 /// What the owner's run and the auditor's both know of the whole dataset.
@@ -27,7 +29,7 @@ pub(crate) struct Models {
     tables: Vec<Table>,
     index: Index,
     open_questions: Option<usize>,
-    follows_keys: bool,
+    precedent: Precedent,
 }
 
 /// What a run on selected records knows of the others.
@@ -51,20 +53,17 @@ impl Models {
     /// `patient` is the column by which records are tied to consents. If every table has it, it
     /// replaces the inferred paths to the patient.
     pub(crate) fn new(files: &[SchemaFile], plan: &Plan, patient: &str) -> Models {
-        let mut tables: Vec<Table> =
-            files.iter().filter_map(|file| file.model(plan).cloned()).collect();
-        if !Rules::of_plan(plan).describes_variables {
-            tables.iter_mut().for_each(|table| *table = table.placing(|_, _| false));
+        let mut tables: Vec<Table> = files.iter().filter_map(SchemaFile::model).cloned().collect();
+        set_patients(&mut tables, plan, patient);
+        let precedent = files.iter().find_map(|file| file.precedent).unwrap_or_default();
+        for table in &mut tables {
+            let Some(file) = file_at(files, &table.file) else { continue };
+            precedent::follow(table, file, (plan, patient), precedent);
         }
-        set_patient(&mut tables, patient);
-        if let Some(subject) = &plan.head.subject {
-            set_patient(&mut tables, subject);
-        }
+
         let common_dates = files.iter().flat_map(SchemaFile::common_dates).collect();
-        // Auditors of earlier versions would find no patient for such rows.
-        let follows_keys = Rules::of_plan(plan).checks_release && plan.infers_schema();
         let index = Index::default();
-        let mut models = Models { tables, index, open_questions: None, follows_keys };
+        let mut models = Models { tables, index, open_questions: None, precedent };
         let linked =
             || files.iter().filter_map(|file| Some((file, models.patient_key(&file.path)?)));
         let last_years = linked().flat_map(|(file, link)| {
@@ -110,7 +109,7 @@ impl Models {
         records: impl Iterator<Item = (&'a str, &'a [u8])>,
     ) -> Owners {
         let mut owners = Owners::default();
-        let Some((link, key)) = self.through(file).filter(|_| self.follows_keys) else {
+        let Some((link, key)) = self.through(file) else {
             return owners;
         };
         for (patient, record) in records {
@@ -121,9 +120,8 @@ impl Models {
         owners
     }
 
-    /// Whether the plan's rules can release tables that reach their patients through others.
-    pub(crate) fn follows_keys(&self) -> bool {
-        self.follows_keys
+    pub(crate) fn precedent(&self) -> Precedent {
+        self.precedent
     }
 
     /// The extract of a run on some of the files.
@@ -143,6 +141,14 @@ impl Models {
             .with_omitted(facts.omitted)
             .with_selected(facts.selected)
             .with_open_questions(self.open_questions)
+    }
+}
+
+/// Makes the dataset's patient column the patient's key, or else the plan's subject.
+pub(crate) fn set_patients(tables: &mut [Table], plan: &Plan, patient: &str) {
+    set_patient(tables, patient);
+    if let Some(subject) = &plan.head.subject {
+        set_patient(tables, subject);
     }
 }
 

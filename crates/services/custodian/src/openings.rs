@@ -189,12 +189,10 @@ const REGISTER: &[u8; 32] = b"medveil/openings/consent-list/1\n";
 /// The mark before the evidence for a selection, which comes first if the request has one.
 const SELECTION: &[u8; 32] = b"medveil/openings/cohort-proof/1\n";
 
-/// The mark before amendments of the schema, as JSON. They precede all of these, and only plans
-/// that earlier versions cannot read have them.
+/// The mark before amendments of the schema, as JSON. They precede all of these.
 const AMENDMENTS: &[u8; 32] = b"medveil/openings/schema-edits/1\n";
 
-/// The marks before the lookups of a run, as JSON, and before parent rows. They come first, and
-/// only such plans have them too.
+/// The marks before the lookups of a run, as JSON, and before parent rows. They come first.
 const LOOKUPS: &[u8; 32] = b"medveil/openings/run-lookups/1\n\n";
 const PARENTS: &[u8; 32] = b"medveil/openings/parent-rows/1\n\n";
 
@@ -205,6 +203,10 @@ const PINS: &[u8; 32] = b"medveil/openings/pinned-links/1\n";
 /// gives them another [`digest`]. An earlier version then gives no verdict on such an answer. It
 /// would otherwise fail to read it, and convict an honest owner.
 const EXCLUSIONS: &[u8; 32] = b"medveil/openings/withheld-row/1\n";
+
+/// The mark before the sealed bytes of an answer whose lookups may be too few for the engine that
+/// made the release. It gives them another [`digest`] too, so that this engine gives no verdict.
+const OTHER_LOOKUPS: &[u8; 32] = b"medveil/openings/other-lookups/1";
 
 /// A row through which rows of another table reach their patient.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -228,6 +230,8 @@ pub(crate) struct Attachments {
     pub(crate) exclusions: Option<Exclusions>,
     pub(crate) pins: Pins,
     pub(crate) lookups: Lookups,
+    /// Whether other rules than those of the release have chosen its `lookups`.
+    pub(crate) has_other_lookups: bool,
     pub(crate) parents: Vec<OpenedParent>,
     pub(crate) amendments: Amendments,
     pub(crate) selection: Option<Evidence>,
@@ -310,7 +314,13 @@ impl Openings {
     ) -> Result<Vec<u8>, BadSealKey> {
         let text = self.encode_with(attachments);
         let sealed = Sealed::seal(&SealKey(reader.0), PURPOSE, &self.challenge.0, &text, rng)?;
-        let mut bytes = attachments.exclusions.as_ref().map_or(Vec::new(), |_| EXCLUSIONS.to_vec());
+        let mut bytes = Vec::new();
+        if attachments.has_other_lookups {
+            bytes.extend(OTHER_LOOKUPS);
+        }
+        if attachments.exclusions.is_some() {
+            bytes.extend(EXCLUSIONS);
+        }
         borsh::to_writer(&mut bytes, &sealed).expect("writing into memory does not fail");
         Ok(bytes)
     }
@@ -340,6 +350,8 @@ impl Openings {
         challenge: ChallengeId,
         secret: &OneTimeSecret,
     ) -> Result<(Self, Attachments), OpenError> {
+        let has_other_lookups = bytes.starts_with(OTHER_LOOKUPS);
+        let bytes = bytes.strip_prefix(OTHER_LOOKUPS).unwrap_or(bytes);
         let bytes = bytes.strip_prefix(EXCLUSIONS).unwrap_or(bytes);
         let sealed: Sealed = borsh::from_slice(bytes).map_err(|_| OpenError::Sealed)?;
         let text = sealed.open(secret, PURPOSE, &challenge.0).ok_or(OpenError::Sealed)?;
@@ -354,6 +366,7 @@ impl Openings {
         let attachments = Attachments {
             exclusions,
             pins,
+            has_other_lookups,
             lookups: lookups.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
             parents,
             amendments: amendments.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
@@ -364,8 +377,9 @@ impl Openings {
     }
 
     fn encode_with(&self, attachments: &Attachments) -> Zeroizing<Vec<u8>> {
-        let Attachments { exclusions, pins, lookups, parents, amendments, selection, register } =
-            attachments;
+        let Attachments {
+            exclusions, pins, lookups, parents, amendments, selection, register, ..
+        } = attachments;
         let exclusions = marked(EXCLUSIONS, exclusions.as_ref());
         let pins = marked(PINS, Some(pins).filter(|pins| !pins.is_empty()));
         let json = (!lookups.is_empty()).then(|| serde_json::json!(lookups).to_string());
@@ -406,8 +420,10 @@ impl Openings {
 
 /// The digest of sealed openings, which `audit.answer` puts on the ledger.
 pub fn digest(sealed: &[u8]) -> Digest {
-    match sealed.starts_with(EXCLUSIONS) {
-        true => Digest::of("medveil/openings-digest/2", &[sealed]),
-        false => Digest::of("medveil/openings-digest/1", &[sealed]),
-    }
+    let purpose = match sealed.first_chunk() {
+        Some(OTHER_LOOKUPS) => "medveil/openings-digest/3",
+        Some(EXCLUSIONS) => "medveil/openings-digest/2",
+        _ => "medveil/openings-digest/1",
+    };
+    Digest::of(purpose, &[sealed])
 }

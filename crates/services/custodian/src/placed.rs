@@ -1,6 +1,6 @@
 //! Variables that are no columns of their file: items, fields, parts of cells, dates in parts.
 
-use medveil_errors::phrase;
+use medveil_errors::{Message, phrase};
 use medveil_schema::variables::{Notation, Place, WithheldItems};
 use medveil_schema::{Column, Schema, Table};
 
@@ -26,7 +26,7 @@ pub(crate) fn texts(row: &[Option<String>]) -> Vec<String> {
 
 /// Why a custodian cannot serve a table of a dictionary. Consents and audits find the patient of a
 /// row by one of its cells, and a release has the registered names of its files.
-pub(crate) fn obstacle(table: &Table, dictionary: &Schema) -> Option<String> {
+pub(crate) fn obstacle(table: &Table, dictionary: &Schema) -> Option<Message> {
     let indirect = || dictionary.tables().iter().filter(|table| table.through.is_some());
     for column in table.columns.iter().filter(|it| it.place.is_some() || is_compound(it)) {
         let name = table.qualify(&column.name);
@@ -55,7 +55,7 @@ pub(crate) fn obstacle(table: &Table, dictionary: &Schema) -> Option<String> {
         } else {
             continue;
         };
-        return Some(fault.into());
+        return Some(fault);
     }
     None
 }

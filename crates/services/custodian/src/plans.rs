@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use medveil_deid_core::hierarchy::HierarchySpec;
-use medveil_deid_core::plan::{Plan, Strength, builtin};
+use medveil_deid_core::plan::{Knows, Plan, Privacy, Strength, builtin};
 use medveil_ledger::Digest;
 
 use crate::layout::SchemaFile;
@@ -43,7 +43,19 @@ pub(crate) fn find(
 
 /// The plan without its requirements for the whole table. The rest is applied to each record alone.
 pub(crate) fn by_record(plan: &Plan) -> Plan {
-    Plan { privacy: None, ..copy(plan) }
+    let by_record = Plan { privacy: None, ..copy(plan) };
+    if by_record.needs_secret_shifts() == plan.needs_secret_shifts() {
+        return by_record;
+    }
+
+    // The days that would reveal a shift are removed only under a limit. Every table meets this one.
+    let privacy = Privacy {
+        knows: Some(Knows::OneVisit),
+        max_risk: Some(1.0),
+        search: Some(false),
+        ..Privacy::default()
+    };
+    Plan { privacy: Some(privacy), ..by_record }
 }
 
 /// A copy of the plan with its study's needs, but without the changes for a case.
@@ -86,7 +98,7 @@ pub(crate) fn suppression_limit(plan: &Plan, tables: usize, records: u64) -> u64
 /// Whether a file lists the diagnoses or procedures of visits, and the plan may omit entries. Such
 /// rows do not count towards the [`suppression_limit`].
 pub(crate) fn omits_entries(plan: &Plan, file: &SchemaFile) -> bool {
-    match file.model(plan) {
+    match file.model() {
         Some(model) => medveil_table::may_omit_rows(plan, model),
         None => file.has_listed_resources() && plan.recodes_all_visits(),
     }

@@ -5,8 +5,7 @@ use medveil_report::counted;
 
 use crate::selection::refusal::NEEDS;
 
-/// Begins a fault of [`Reason::PlanRefused`] that has its own code. The enum is exhaustive, so it
-/// cannot gain a variant.
+/// Begins a fault of [`Reason::PlanRefused`] that has its own code.
 pub(crate) const NEEDED_COLUMN_LOST: &str = "a needed column would be lost";
 
 /// Begins another such fault.

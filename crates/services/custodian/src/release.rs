@@ -27,6 +27,7 @@ use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{CustodyId, DatasetId, Digest, ObjectRef, Outcome, ReleaseId};
+use medveil_table::LocalRecoding;
 
 use crate::amendments::Checked;
 use crate::case::plan_for;
@@ -38,16 +39,17 @@ use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::{make_private, remove};
 use crate::grant::Grant;
 use crate::interrupt::{Interrupt, Point};
+use crate::keys::ReleaseKeys;
 use crate::ledger::{Ledger, latest};
 use crate::models::Models;
 use crate::plans;
 use crate::progress::{Cohort, LedgerRefusal, Progress};
 use crate::project::continuation::mark_patient_index;
-use crate::project::register::frozen_class_size;
+
 use crate::project::removals::Removals;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
-use crate::run::{Patients, Private, Purpose, engine, run};
+use crate::run::{Patients, Private, Purpose, RunResult, engine, run};
 use crate::selection::Selection;
 use crate::selection::needs::with_needs;
 use crate::store::Job;
@@ -63,6 +65,17 @@ pub(crate) struct Target<'a> {
     pub(crate) selection: Option<&'a Selection>,
     /// A preview keeps no private notes, and asks no other member for linked pseudonyms.
     pub(crate) is_preview: bool,
+    /// The root on the ledger, if the version is rebuilt. Nothing is kept of another result.
+    pub(crate) posted_root: Option<Digest>,
+}
+
+/// A run of a plan, of which nothing is stored yet but its folder.
+pub(crate) struct Trial {
+    pub(crate) result: RunResult,
+    keys: ReleaseKeys,
+    removals: Removals,
+    /// Whether it rests on the patient index.
+    spans_numbers: bool,
 }
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
@@ -99,7 +112,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let Some(mut figures) = progress.figures.clone() else {
                 let since = Instant::now();
                 remove(&self.release_folder(id, job.version))?;
-                let made = self.make(id, job.version, &progress, cohort, &grant);
+                let made = self.make((id, job.version), &progress, cohort, &grant, None);
                 // The ledger has refused to evaluate patients for linkage.
                 if let Err(JobError::Reason(Reason::Held { name })) = &made {
                     let at = self.ledger.tip()?.height;
@@ -241,11 +254,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Applies the plan. The output stays in the custodian's folder.
     pub(crate) fn make(
         &self,
-        id: ReleaseId,
-        version: u64,
+        (id, version): (ReleaseId, u64),
         progress: &Progress,
         cohort: Cohort,
         grant: &Grant,
+        posted_root: Option<Digest>,
     ) -> Result<Figures, JobError> {
         let (members, folder) =
             (self.store.members(id, version)?, self.release_folder(id, version));
@@ -257,6 +270,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             folder,
             selection: selection.as_ref(),
             is_preview: false,
+            posted_root,
         };
         self.apply_plan(target, progress, cohort, grant)
     }
@@ -266,9 +280,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// The contract's plan for the case of a release, and for the needs of its study.
-    fn due_plan(
+    pub(crate) fn due_plan(
         &self,
         grant: &Grant,
+        release: ReleaseId,
         source: (DatasetId, u64),
         selection: Option<&Selection>,
     ) -> Result<Plan, JobError> {
@@ -282,38 +297,39 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let fault = "it is the plan of one study: move `needs` into the application".into();
             return Err(Reason::PlanFailed { fault }.into());
         }
-        let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
+        let plan =
+            plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), release, source)?;
         Ok(with_needs(plan, selection)?)
     }
 
-    /// Applies the plan, and checks the result against the grant.
-    pub(crate) fn apply_plan(
+    /// Runs a plan on a version of the dataset, and writes the target's folder.
+    pub(crate) fn run_plan(
         &self,
-        Target { id, version, members, folder, selection, is_preview }: Target<'_>,
+        target: &Target<'_>,
         progress: &Progress,
         cohort: Cohort,
-        grant: &Grant,
-    ) -> Result<Figures, JobError> {
+        (grant, plan): (&Grant, &Plan),
+    ) -> Result<Trial, JobError> {
+        let Target { id, version, ref members, ref folder, selection, is_preview, .. } = *target;
         let source = (progress.dataset, cohort.dataset_version);
-        let plan = self.due_plan(grant, source, selection)?;
         let (settings, _) = self.dataset(progress.dataset)?;
         let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
-        require_confirmed(&plan, &dataset.schema)?;
+        require_confirmed(plan, &dataset.schema)?;
         let Checked { amendments, open_questions, identifiers, emptied_durations } =
-            self.amend(progress.request, source, &mut dataset, &plan)?;
+            self.amend((progress.request, version), source, &mut dataset, plan)?;
         let patients = RecordPatients::read(&dataset, &settings.patient)?;
         let list = self.known_list(id, version)?;
         let known = list.as_ref().map(|list| list.text().to_owned());
         let keys = self.release_keys(progress.request, progress.dataset)?.knowing(list);
-        let removals = Removals::of(&dataset.schema, &amendments, &emptied_durations, &plan);
+        let removals = Removals::of(&dataset.schema, &amendments, &emptied_durations, plan);
         folder.parent().map(make_private).transpose()?;
         let time_ms = self.ledger.time_ms(cohort.at)?;
-        let models = &Models::new(&dataset.schema, &plan, &settings.patient).asking(open_questions);
+        let models = &Models::new(&dataset.schema, plan, &settings.patient).asking(open_questions);
         let handover = crate::statement::handover(&self.ledger, &grant.request)?;
         let purpose = Purpose {
             release: id,
             version,
-            plan: &plan,
+            plan,
             models,
             scope: Scope {
                 granted: &grant.request.ask.classes,
@@ -327,12 +343,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             handover: Some(&handover),
         };
         let everyone = includes_everyone(&grant.request, &grant.terms);
-        let patients = Patients { of: &patients, members: &members, everyone };
+        let patients = Patients { of: &patients, members, everyone };
         let source = (progress.dataset, &dataset);
         let find_pins = || self.pins((id, version), progress, &dataset, &patients);
         let pins = (plan.links() && !is_preview).then(find_pins).transpose()?.unwrap_or_default();
         let spans_numbers = !pins.is_empty() || !self.store.respelt_ties()?.is_empty();
-        let engine = if spans_numbers { mark_patient_index(engine()) } else { engine() };
+
         let link = || {
             if is_preview {
                 return self.trial_codes(&dataset, &patients, &purpose, &grant.terms);
@@ -341,18 +357,40 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
         let codes = plan.links().then(link).transpose()?;
         let purpose = Purpose { codes: codes.as_ref(), ..purpose };
-        let k = frozen_class_size(&plan).filter(|_| !is_preview);
-        let register = k.map(|k| self.register_before((id, version), progress, k)).transpose()?;
+        let k = LocalRecoding::frozen_class_size(plan).filter(|_| !is_preview);
+        let register = k.map(|k| self.register_before(version, progress, (plan, k))).transpose()?;
         let made =
-            run(&dataset, &patients, &purpose, identifiers, register, &folder, &self.settings);
+            run(&dataset, &patients, &purpose, identifiers, register, folder, &self.settings);
         let mut made = made.map_err(|stop| match is_preview {
             true => stop.into(),
             false => self.advise(progress.request, (id, version), stop),
         })?;
         (made.private.known, made.private.amendments) = (known, amendments);
         made.private.pins = pins;
-        make_private(&folder)?;
-        crate::common_model::state_in_release(&dataset.schema, &folder)?;
+        make_private(folder)?;
+        crate::common_model::state_in_release(&dataset.schema, folder)?;
+        Ok(Trial { result: made, keys, removals, spans_numbers })
+    }
+
+    /// Applies the plan, and checks the result against the grant.
+    pub(crate) fn apply_plan(
+        &self,
+        target: Target<'_>,
+        progress: &Progress,
+        cohort: Cohort,
+        grant: &Grant,
+    ) -> Result<Figures, JobError> {
+        let Target { id, version, selection, is_preview, posted_root, .. } = target;
+        let plan =
+            self.due_plan(grant, id, (progress.dataset, cohort.dataset_version), selection)?;
+        let Trial { result: made, keys, removals, spans_numbers } =
+            self.run_plan(&target, progress, cohort, (grant, &plan))?;
+        if posted_root.is_some_and(|root| root != made.root) {
+            return Err(not_the_posted_one().into());
+        }
+
+        let engine = if spans_numbers { mark_patient_index(engine()) } else { engine() };
+        let k = LocalRecoding::frozen_class_size(&plan).filter(|_| !is_preview);
         if !is_preview {
             let study = (keys.first_release(id), cohort.dataset_version);
             self.store.set_removals((id, version), study, &removals)?;
@@ -485,4 +523,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let policy = Digest::of("medveil/release-policy/1", &[&grant.terms.encode()]);
         Ok(self.vault.keep(&self.release_folder(id, version), label, next, policy)?)
     }
+}
+
+pub(crate) fn not_the_posted_one() -> Reason {
+    Reason::PlanFailed { fault: "the result is not the posted one".into() }
 }

@@ -13,9 +13,8 @@ use medveil_deid_core::needs::UnmetNeeds;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::ENGINE;
 use medveil_deid_core::record_set::RecordSet;
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Handover, Prf};
-use medveil_errors::recall;
+use medveil_errors::Message;
 use medveil_ledger::{Digest, ReleaseId, Slug};
 use medveil_report::{FileReport, Report, unmet_needs};
 use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Settled};
@@ -102,7 +101,7 @@ pub(crate) struct RunResult {
 
 /// What the pipeline leaves with its study.
 pub(crate) struct Findings {
-    measurement: Option<Measurement>,
+    measurement: Measurement,
     register: Option<Sealed>,
 }
 
@@ -170,7 +169,7 @@ pub(crate) fn run(
     let given = given.into_iter().map(|(name, records)| (name, Arc::unwrap_or_clone(records)));
     let given = given.collect();
     let private = Private { given, lookups, ..Private::default() };
-    let mut result = measure(&released, purpose.plan, measurement.as_ref(), private);
+    let mut result = measure(&released, &measurement, private);
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
     }
@@ -212,7 +211,7 @@ fn write_input(
 ) -> Result<Input, JobError> {
     let scope = purpose.scope;
     scope.check_filters(purpose.plan)?;
-    scope.check_variables(purpose.plan)?;
+
     let filter = scope.selection.map(|selection| {
         let is_filtered = |file: &SchemaFile| selection.filters_rows(file);
         let inputs = evaluate::Input::read(dataset, patients.of, patients.members, is_filtered);
@@ -237,7 +236,7 @@ fn write_input(
         chosen.push(given);
         are_covered.push(covered.contains(&true));
     }
-    crate::shared_drugs::add(dataset, (purpose.plan, scope), &mut chosen)?;
+    crate::shared_drugs::add(dataset, scope, &mut chosen)?;
     for (at, given) in chosen.into_iter().enumerate() {
         let (records, schema) = (&dataset.files[at], &dataset.schema[at]);
         if given.is_empty() {
@@ -260,7 +259,7 @@ fn write_input(
         let file = Settled {
             format: Some(records.layout.format()),
             hints: records.layout.hints(),
-            kinds: schema.kinds(purpose.plan),
+            kinds: schema.kinds(),
             patient: Some(scope.patient.to_owned()),
             positions: positions(records.layout, listed.into()),
         };
@@ -288,12 +287,12 @@ fn add_owners(
     facts: &mut Facts,
 ) -> Result<(), Reason> {
     let Purpose { models, scope, .. } = purpose;
-    let Some((link, key)) = models.through(&records.name).filter(|_| models.follows_keys()) else {
+    let Some((link, key)) = models.through(&records.name) else {
         if scope.schema[at].through(scope.patient).is_none() {
             return Ok(());
         }
         let (path, patient) = (&records.name, scope.patient);
-        let fault = format!("{path}: without a column `{patient}`, it needs a plan with rules 4");
+        let fault = format!("{path}: without a column `{patient}`, its rows reach no patient");
         return Err(Reason::Source { fault });
     };
     let mut record = 0;
@@ -400,6 +399,7 @@ pub(crate) fn deidentify(
         study: &keys
             .study_under(&key, release, suite)
             .in_year_of(time_ms / 1_000)
+            .following(models.precedent())
             .with_register(register)
             .with_unmet_needs(unmet)
             .with_extract(extract.with_withheld(scope.withheld()).with_waived(scope.waived(plan))),
@@ -420,21 +420,21 @@ pub(crate) fn deidentify(
         cancelled: &AtomicBool::new(false),
         progress: &|_| (),
     };
-    let outcome = dataset::deidentify_with_outcome(&request, out, true, &job, &mut |_, _| Ok(()));
+    let outcome = dataset::deidentify_and_approve(&request, out, true, &job, &mut |_, _| Ok(()));
     let outcome = outcome.map_err(|error| match error {
-        DatasetError::Refused { reasons, report } => refusal(&reasons, &report, &request),
+        DatasetError::Refused { reasons, report, .. } => refusal(&reasons, &report, &request),
         other @ (DatasetError::Repeated { .. } | DatasetError::NoPopulation { .. }) => {
             Reason::PlanRefused { fault: other.to_string() }
         }
         other => Reason::PlanFailed { fault: other.to_string() },
     })?;
     let register = outcome.delivered.map(|delivered| delivered.register);
-    Ok((outcome.released, Findings { measurement: Some(outcome.measurement), register }))
+    Ok((outcome.released, Findings { measurement: outcome.measurement, register }))
 }
 
 /// Gives the reasons in English, the language of the log.
-fn refusal(reasons: &[String], report: &Report, request: &Request<'_>) -> Reason {
-    let mut faults = Vec::from_iter(reasons.iter().map(|reason| String::from(recall(reason))));
+fn refusal(reasons: &[Message], report: &Report, request: &Request<'_>) -> Reason {
+    let mut faults = Vec::from_iter(reasons.iter().map(Message::to_string));
     if let Some(privacy) = &request.plan.privacy
         && !unmet_needs(&privacy.for_study(request.study), &report.files).is_empty()
     {
@@ -452,9 +452,8 @@ fn found(report: &Report, measurement: &Measurement) -> Option<f64> {
 
 /// That share. Where it was not measured, or the plan does not bound it, it is the risk of the
 /// smallest class.
-fn risk(report: &Report, plan: &Plan, measurement: Option<&Measurement>) -> f64 {
-    let is_tightened = Rules::of_plan(plan).limits_measured_risk;
-    let measurement = measurement.filter(|all| is_tightened && all.limit.is_some());
+fn risk(report: &Report, measurement: &Measurement) -> f64 {
+    let measurement = Some(measurement).filter(|all| all.limit.is_some());
     let measured = measurement.and_then(|all| Some((found(report, all)?, &all.files)));
     let files = report.files.iter().filter(|file| {
         measured.is_none_or(|(_, searched)| file.has_output() && !searched.contains(&file.path))
@@ -468,12 +467,7 @@ fn risk(report: &Report, plan: &Plan, measurement: Option<&Measurement>) -> f64 
 }
 
 /// The figures of a release.
-fn measure(
-    released: &Released,
-    plan: &Plan,
-    measurement: Option<&Measurement>,
-    mut private: Private,
-) -> RunResult {
+fn measure(released: &Released, measurement: &Measurement, mut private: Private) -> RunResult {
     let (receipt, report) = (&released.receipt, &released.report);
     let assessed: Vec<&Assessment> =
         report.files.iter().filter_map(|file| file.assessment.as_ref()).collect();
@@ -487,10 +481,9 @@ fn measure(
     let dropped: u64 = receipt.files.iter().map(|file| file.dropped).sum();
     // An auditor finds for each image or resource whether it had to be withheld, so they need no
     // limit.
-    let withholds_resources = Rules::of_plan(plan).records.judges_content;
+
     let is_withheld = |format: Format| {
-        format.is_folder()
-            || withholds_resources && matches!(format, Format::FhirJson | Format::FhirNdjson)
+        format.is_folder() || matches!(format, Format::FhirJson | Format::FhirNdjson)
     };
     let others = receipt
         .files
@@ -503,8 +496,7 @@ fn measure(
         columns => kept.iter().sum::<f64>() / columns as f64,
     };
     // A mean would hide that the age or the sex is gone.
-    let least = report.least_retained().filter(|_| Rules::of_plan(plan).keeps_values_true);
-    let utility = least.map_or(utility, |share| share.clamp(0.0, 1.0));
+    let utility = report.least_retained().map_or(utility, |share| share.clamp(0.0, 1.0));
     private.dropped = released
         .dropped
         .iter()
@@ -524,8 +516,8 @@ fn measure(
         patients: 0,
         records,
         suppressed,
-        risk_ppm: ppm_up(risk(report, plan, measurement)) as u32,
-        found_ppm: ppm_up(measurement.and_then(|all| found(report, all)).unwrap_or(0.0)) as u32,
+        risk_ppm: ppm_up(risk(report, measurement)) as u32,
+        found_ppm: ppm_up(found(report, measurement).unwrap_or(0.0)) as u32,
         // Rounded to twentieths. With exact figures, two versions would reveal the values of a
         // patient who has left, in columns that were changed.
         utility_ppm: (utility * 20.0).round() as u32 * 50_000,
@@ -549,6 +541,7 @@ fn ppm_up(share: f64) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::project::continuation::{is_repeated, mark, mark_patient_index};
 
     #[test]
     fn a_risk_is_rounded_up_and_a_whole_number_is_kept() {
@@ -562,6 +555,6 @@ mod tests {
     #[test]
     fn the_engine_s_name_is_a_slug_that_an_auditor_repeats() {
         assert!(engine().as_str().starts_with("medveil-"));
-        assert!(medveil_deid_core::receipt::repeats(engine().as_str()));
+        assert!(is_repeated(&engine()) && is_repeated(&mark(mark_patient_index(engine()))));
     }
 }

@@ -5,9 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid_core::plan::Plan;
 use medveil_deid_core::record_set::RecordSet;
-use medveil_deid_core::rules::Rules;
 use medveil_run::formats::Structure;
 use serde_json::Value;
 
@@ -19,12 +17,9 @@ use crate::source::Dataset;
 /// Adds them to the records that are `given` of each file, as far as the grant covers them.
 pub(crate) fn add(
     dataset: &Dataset,
-    (plan, scope): (&Plan, Scope<'_>),
+    scope: Scope<'_>,
     given: &mut [RecordSet],
 ) -> Result<(), Reason> {
-    if !Rules::of_plan(plan).follows_dictionary {
-        return Ok(());
-    }
     let (mut drugs, mut wanted) = (BTreeMap::new(), BTreeSet::new());
     for (at, (records, schema)) in dataset.files.iter().zip(&dataset.schema).enumerate() {
         if records.layout.format().facts().structure != Structure::Resources {
@@ -56,9 +51,9 @@ pub(crate) fn add(
     Ok(())
 }
 
-/// Whether a record may have been added under this plan.
-pub(crate) fn may_include(plan: &Plan, record: &[u8]) -> bool {
-    Rules::of_plan(plan).follows_dictionary && parse(record).as_ref().and_then(name).is_some()
+/// Whether a record may have been added .
+pub(crate) fn may_include(record: &[u8]) -> bool {
+    parse(record).as_ref().and_then(name).is_some()
 }
 
 /// `None` for the many records that do not mention a drug.

@@ -198,12 +198,12 @@ fn read(
     // The leaves are discarded, so any key will do.
     let study = dataset_study(&MasterKey::from_bytes([0; 32]), dataset.label, dataset.hashes);
     let found = fingerprint(inputs, &study, &job).map_err(unreadable)?;
-    let inferred = found.schema_with_models(inputs, None, &job).map_err(unreadable)?;
+    let inferred = found.schema(inputs, None, &job).map_err(unreadable)?;
     let corrections = Corrections::read(&settings.plans, dataset.label)?;
     let inferred = SchemaFile::parse(&corrections.apply(&inferred)?).unwrap_or_default();
     let folder = input.parent().filter(|_| input.is_file()).unwrap_or(&input);
     let patient = choose_patient(folder, &inferred, &dataset.patient)?;
-    let schema = found.schema_with_models(inputs, Some(&patient), &job).map_err(unreadable)?;
+    let schema = found.schema(inputs, Some(&patient), &job).map_err(unreadable)?;
     let schema = corrections.apply(&common_model::inherit(schema, folder)?)?;
     check_whole_files(folder, &schema)?;
     let source = Dataset::read(folder, &schema)?;

@@ -7,7 +7,6 @@ use std::path::Path;
 use medveil_deid_core::assess::{Accuracy, Grade, PatientCount};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Plan, ReleaseModel};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Handover;
 use medveil_ledger::ReleaseId;
 use medveil_ledger::state::hosting::Hosting;
@@ -107,7 +106,7 @@ pub(crate) fn worst_case(
 ) -> Statement {
     let (mut is_draft, mut keeps_identifiers) = (false, false);
     for file in scope.schema.iter().filter(|file| scope.covers_file(file) != Some(false)) {
-        let kinds = file.kinds(plan);
+        let kinds = file.kinds();
         for column in planned(file, plan, scope).columns {
             let class = kinds.get(column.name.as_str()).copied().flatten().map(Kind::class);
             is_draft |= column.unconfirmed;
@@ -147,7 +146,7 @@ pub(crate) fn bound(statement: &mut Statement, limit: f64, plan: &Plan, scope: S
     if let Some(draft) = &mut conclusion.draft {
         let columns = contents.iter().flat_map(|entry| &entry.columns);
         draft.columns = columns.filter(|column| column.unconfirmed).count();
-        let models = scope.schema.iter().filter_map(|file| file.model(plan));
+        let models = scope.schema.iter().filter_map(|file| file.model());
         draft.tables = models.filter(|model| model.confirmed_by.is_none()).count();
     }
     statement.manifest.contents = contents;
@@ -172,13 +171,13 @@ fn cap_assumed(Statement { conclusion, .. }: &mut Statement, limit: f64) {
 
 /// The most that the plan's rules release of a file. Recoding may hide more.
 fn planned(file: &SchemaFile, plan: &Plan, scope: Scope<'_>) -> ManifestEntry {
-    let (kinds, has_drafts) = (file.kinds(plan), Rules::of_plan(plan).follows_dictionary);
+    let kinds = file.kinds();
     let column = |name: &str| {
-        let entry = file.model(plan).and_then(|model| model.columns.get(model.position(name)?));
+        let entry = file.model().and_then(|model| model.columns.get(model.position(name)?));
         let mut entry = entry.cloned().unwrap_or_default();
         (entry.name, entry.kind) = (name.to_owned(), kinds.get(name).copied().flatten());
         let treatment = Treatment::from_action(action(plan, &file.path, &entry));
-        ManifestColumn::new(name.to_owned(), treatment, has_drafts && !entry.is_confirmed())
+        ManifestColumn::new(name.to_owned(), treatment, !entry.is_confirmed())
     };
     let names = file.column_names().filter(|name| scope.covers_column(file, name));
     let is_table = file.layout().is_some_and(Layout::is_table);

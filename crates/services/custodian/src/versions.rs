@@ -18,7 +18,7 @@ use medveil_ledger::{Action, DatasetId, Digest, Outcome, Slug, Versioned};
 use medveil_omop::{Binding, Mapping};
 use medveil_run::formats::RecordFault;
 use medveil_run::{Converted, DatasetError, Source, fingerprint};
-use medveil_schema::Classifier;
+
 use medveil_table::{Hints, Job};
 
 use crate::classes::corrections::Corrections;
@@ -41,6 +41,13 @@ use crate::settings::{DatasetSettings, Place, Settings};
 use crate::source::{Dataset, live};
 use crate::source_fault::SourceFault;
 use crate::vault::Vault;
+
+/// What became of a version that somebody else has registered from the same records.
+enum Adoption {
+    Adopted,
+    /// The ledger has only the digest of its schema, and this program infers another.
+    UnknownSchema,
+}
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Updates the ledger's version of a dataset and its copy to the live source.
@@ -221,7 +228,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     self.store.set_changes(settings.label, version, None)?;
                     return self.register(id, settings, version).map(|()| None);
                 }
-                adopted => return adopted.map(|()| None),
+                Ok(Adoption::Adopted) => return Ok(None),
+                Ok(Adoption::UnknownSchema) => {
+                    return self.register_again(id, source, registered).map(|()| None);
+                }
+                Err(error) => return Err(error),
             }
         }
         let Some((copied, _, schema)) = &base else { return Ok(None) };
@@ -235,18 +246,18 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         id: DatasetId,
         source: &Conversion<'_>,
         registered: &Versioned<Registered>,
-    ) -> Result<(), JobError> {
+    ) -> Result<Adoption, JobError> {
         let (settings, version) = (source.dataset, registered.version);
         let fingerprint = &registered.value.fingerprint;
-        let adopt = |converted: Option<&Converted>| -> Result<(), JobError> {
+        let adopt = |converted: Option<&Converted>| -> Result<Adoption, JobError> {
             self.copy_converted(source, converted, version, None)?;
-            match self.matching_schema(id, settings, version, fingerprint) {
-                Ok(schema) => Ok(self.note_version(settings, version, fingerprint, &schema)?),
-                Err(error) => {
-                    remove(&self.copy(settings, version))?;
-                    Err(error)
-                }
+            let found = self.matching_schema(id, settings, version, fingerprint);
+            if let Ok(Some(schema)) = &found {
+                self.note_version(settings, version, fingerprint, schema)?;
+                return Ok(Adoption::Adopted);
             }
+            remove(&self.copy(settings, version))?;
+            found.map(|_| Adoption::UnknownSchema)
         };
         let Some(converted) = source.all().transpose() else { return adopt(None) };
         match converted.map_err(JobError::from).and_then(|converted| adopt(Some(&converted))) {
@@ -256,6 +267,28 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }),
             other => other,
         }
+    }
+
+    /// Registers the records of the latest version as the next one, with a schema that this node can
+    /// show to an auditor.
+    fn register_again(
+        &mut self,
+        id: DatasetId,
+        source: &Conversion<'_>,
+        registered: &Versioned<Registered>,
+    ) -> Result<(), JobError> {
+        let (label, version) = (source.dataset.label, registered.version + 1);
+        tracing::warn!(
+            %label,
+            version,
+            "the source is registered again, since another version of Medveil or other reading \
+             options made its schema; run `medveil dataset register` with the node's version"
+        );
+        let level = source.dataset.level.or(Some(registered.value.fingerprint.level));
+        remove(&self.copy(source.dataset, version))?;
+        self.store.set_changes(label, version, Some(Changes::default()))?;
+        self.copy_converted(source, source.all()?.as_ref(), version, None)?;
+        self.register(id, &DatasetSettings { level, ..source.dataset.clone() }, version)
     }
 
     /// Registers the latest copy again, converted, if it still has partition folders. A release
@@ -481,7 +514,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 crate::ledger::version::<Registered>(&self.ledger, &id, version)?
         {
             let fingerprint = &registered.value.fingerprint;
-            let schema = self.matching_schema(id, settings, version, fingerprint)?;
+            let Some(schema) = self.matching_schema(id, settings, version, fingerprint)? else {
+                let label = settings.label;
+                tracing::warn!(%label, version, "a copy is useless without its registered schema");
+                return Ok(());
+            };
             self.note_version(settings, version, fingerprint, &schema)?;
         }
         Ok(())
@@ -512,8 +549,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let found = fingerprint(&inputs, &study, &job).map_err(unreadable)?;
         let default = if found.has_direct_identifiers() { 4 } else { 3 };
         let level = settings.level.or(Level::new(default)).expect("3 and 4 are levels");
-        let schema =
-            found.schema_with_models(&inputs, Some(&settings.patient), &job).map_err(unreadable)?;
+        let schema = found.schema(&inputs, Some(&settings.patient), &job).map_err(unreadable)?;
         let schema = common_model::inherit(schema, &inputs[0])?;
         let schema = Corrections::read(&self.settings.plans, settings.label)?.apply(&schema)?;
         let schema = common_model::bind(schema, &inputs[0])?;
@@ -528,14 +564,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// The schema that opens the digest in somebody else's registration of a copy. With any other,
-    /// an honest release would fail its audit.
+    /// an honest release would fail its audit. `None` if it is neither stored nor inferred here.
     fn matching_schema(
         &self,
         id: DatasetId,
         settings: &DatasetSettings,
         version: u64,
         registered: &Fingerprint,
-    ) -> Result<String, JobError> {
+    ) -> Result<Option<String>, JobError> {
         let (_, study) = self.dataset(id)?;
         let inputs = [self.copy(settings, version)];
         let job = reading(&inputs[0], &self.settings)?;
@@ -543,43 +579,48 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if found.root != registered.root.0 {
             return Err(Reason::SourceChanged { file: settings.label.to_string() }.into());
         }
+
+        // The versions of a dataset often have the same schema.
+        let mut stored =
+            self.store.versions(settings.label)?.into_iter().map(|(.., schema)| schema);
+        if let Some(schema) = stored.find(|schema| schema_digest(schema) == registered.schema) {
+            return Ok(Some(schema));
+        }
+
+        // As the command registers it, or a custodian.
         let corrections = Corrections::read(&self.settings.plans, settings.label)?;
-        // As registered by an earlier version, by the command, or by a custodian.
-        let patients = [None, Some(settings.patient.as_str())];
-        let modelled = [Classifier::Evidence, Classifier::Version3]
-            .into_iter()
-            .flat_map(|classifier| patients.map(|patient| (classifier, patient)))
-            .map(|(classifier, patient)| {
-                found.schema_with_models_up_to(classifier, &inputs, patient, &job)
-            });
-        for schema in std::iter::once(Ok(found.schema())).chain(modelled) {
-            let schema = schema.map_err(unreadable)?;
+        for patient in [None, Some(settings.patient.as_str())] {
+            let schema = found.schema(&inputs, patient, &job).map_err(unreadable)?;
             let corrected =
                 corrections.apply(&common_model::inherit(schema.clone(), &inputs[0])?)?;
             for schema in [common_model::bind(corrected.clone(), &inputs[0])?, corrected, schema] {
                 if schema_digest(&schema) == registered.schema {
-                    return Ok(schema);
+                    return Ok(Some(schema));
                 }
             }
         }
-        let fault = "the registered schema differs from the one found here; run `medveil dataset \
-                     register` with the node's version of Medveil and no reading options";
-        Err(Reason::Source { fault: fault.into() }.into())
+        Ok(None)
     }
 }
 
 /// How a copy is read.
 pub(crate) fn reading(copy: &Path, settings: &Settings) -> Result<Job<'static>, Reason> {
-    static NEVER: AtomicBool = AtomicBool::new(false);
+    let job = reading_tables(settings);
     let has_images = live(copy)?.iter().any(|source| source.format.is_folder());
-    Ok(Job {
+    Ok(if has_images { Job { memory: MAX_IMAGE, ..job } } else { job })
+}
+
+/// How files without images are read.
+pub(crate) fn reading_tables(settings: &Settings) -> Job<'static> {
+    static NEVER: AtomicBool = AtomicBool::new(false);
+    Job {
         threads: settings.threads,
-        memory: if has_images { MAX_IMAGE } else { settings.memory_mib.get() << 20 },
+        memory: settings.memory_mib.get() << 20,
         max_record: MAX_RECORD,
         hints: Hints::default(),
         cancelled: &NEVER,
         progress: &|_| (),
-    })
+    }
 }
 
 fn schema_digest(schema: &str) -> Digest {

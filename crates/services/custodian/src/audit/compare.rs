@@ -97,10 +97,10 @@ pub(super) fn label_check<'a>(
     released: &[String],
     recoded: &[String],
 ) -> Option<LabelCheck<'a>> {
-    let kinds = schema.kinds(plan);
+    let kinds = schema.kinds();
     let columns: Vec<_> =
         released.iter().map(|name| (name.as_str(), kinds.get(name).copied().flatten())).collect();
-    LabelCheck::new(plan, &schema.path, schema.model(plan), &columns, recoded)
+    LabelCheck::new(plan, &schema.path, schema.model(), &columns, recoded)
 }
 
 fn text(cell: &Cell) -> &str {
@@ -168,7 +168,7 @@ fn compare_cells(
     if expected.len() != released.len() || expected.len() != columns.released.len() {
         return whole(Fault::Form);
     }
-    let kinds = columns.schema.kinds(plan);
+    let kinds = columns.schema.kinds();
     let mut found = Vec::new();
     let [values, shown] =
         [&expected, &released].map(|cells| cells.iter().map(text).collect::<Vec<_>>());

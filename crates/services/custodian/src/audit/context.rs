@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::merkle::{Hash, head_of_path, leaf};
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_schema::Column;
 
@@ -108,9 +107,7 @@ impl<'a> Context<'a> {
         let (schema, mut released) =
             (&self.schema[file], of(rerun.and_then(|rerun| rerun.header.as_deref())));
         let mut raw = of(self.header(file));
-        let model = schema.model(&self.plan).filter(|_| {
-            looks_at_table(&self.plan) && Rules::of_plan(&self.plan).describes_variables
-        });
+        let model = schema.model().filter(|_| looks_at_table(&self.plan));
         let variables = model.and_then(|model| Variables::new(model, &released));
         for names in [&mut raw, &mut released] {
             names.extend(variables.iter().flat_map(Variables::names));

@@ -7,8 +7,7 @@ use std::sync::Arc;
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::linked_codes::LinkedCode;
 use medveil_deid_core::plan::{Knows, Plan};
-use medveil_deid_core::receipt::repeats;
-use medveil_deid_core::rules::Rules;
+
 use medveil_deid_core::study::day_of_run;
 use medveil_ledger::state::challenge::{Challenge, Verdict, row};
 use medveil_ledger::state::contract::Contract;
@@ -18,8 +17,8 @@ use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{AccountId, ChallengeId, Digest, ReleaseId, Versioned};
 use medveil_protocol::document::Document;
 use medveil_schema::{Identifiers, table_name};
-use medveil_table::Order;
 use medveil_table::register::FROZEN_LABEL;
+use medveil_table::{LocalRecoding, Order};
 use medveil_vault::committee::OneTimeSecret;
 
 use super::compare::{Labels, RecordForms, compare, headers_agree, names};
@@ -48,7 +47,7 @@ use crate::plans::{
     by_record, looks_at_table, may_suppress, named_by, omits_entries, suppression_limit,
 };
 use crate::project::continuation;
-use crate::project::register::frozen_class_size;
+
 use crate::proven_consents::{Claim, Moment, ProvenConsents, height_before};
 use crate::register::OpenedRegister;
 use crate::run::Purpose;
@@ -101,6 +100,7 @@ pub fn judge(
         ledger,
         case: &case,
         findings,
+        differences: BTreeSet::new(),
         checked,
         draws,
         has_unchecked_records: false,
@@ -129,10 +129,13 @@ pub fn judge(
             }
         }
     }
-    // A correction may explain a difference, so only the rules that made a release can fail it.
-    let engine = case.posted.value.figures.engine;
-    if !audit.findings.is_empty() && !repeats(continuation::unmarked(&engine)) {
-        return Err(AuditError::OtherRules { engine });
+
+    // A correction may explain a difference, so only the engine that made a release can fail it for
+    // one.
+    if case.is_repeated() {
+        audit.findings.append(&mut audit.differences);
+    } else if audit.findings.is_empty() && !audit.differences.is_empty() {
+        return Err(AuditError::OtherRules { engine: case.posted.value.figures.engine });
     }
     Ok(audit.conclude(id, unproven))
 }
@@ -150,6 +153,15 @@ struct Case {
 }
 
 impl Case {
+    fn is_repeated(&self) -> bool {
+        continuation::is_repeated(&self.posted.value.figures.engine)
+    }
+
+    /// Whether the recipient has no earlier delivery under the same key.
+    fn is_first(&self) -> bool {
+        self.posted.version == 1 && self.first.is_none()
+    }
+
     fn scope<'a>(&'a self, context: &'a Context<'_>) -> Scope<'a> {
         let (schema, patient) = (&context.schema, &context.openings.patient);
         Scope {
@@ -220,7 +232,7 @@ fn are_coarser(plan: &Plan, generalised: &[(String, Vec<String>)], schema: &[Sch
     let knows = privacy.and_then(|privacy| privacy.knows).unwrap_or(Knows::Demographics);
     generalised.iter().all(|(file, columns)| {
         let Some(kinds) =
-            schema.iter().find(|schema| schema.path == *file).map(|schema| schema.kinds(plan))
+            schema.iter().find(|schema| schema.path == *file).map(|schema| schema.kinds())
         else {
             return false;
         };
@@ -251,7 +263,10 @@ fn image_bytes(openings: &Openings, layouts: &[Layout]) -> u64 {
 struct Audit<'a> {
     ledger: &'a dyn Reader,
     case: &'a Case,
+    /// The faults that hold whichever engine made the release.
     findings: BTreeSet<Finding>,
+    /// Those that rest on what this engine makes of the plan.
+    differences: BTreeSet<Finding>,
     checked: Checked,
     /// The number of draws on each side that had to be opened.
     draws: u32,
@@ -278,6 +293,11 @@ impl<'c> Audit<'c> {
         });
     }
 
+    fn differ(&mut self, verdict: Verdict, fault: Fault, file: Option<&str>, row: Option<u64>) {
+        let file = file.map(str::to_owned);
+        self.differences.insert(Finding { verdict, fault, file, row, column: None });
+    }
+
     fn check(&mut self, openings: &Openings, scratch: &Path) -> Result<(), AuditError> {
         let Some(context) = self.context(openings) else { return Ok(()) };
         let rows = self.rows(&context);
@@ -292,6 +312,7 @@ impl<'c> Audit<'c> {
         let register = std::mem::take(&mut self.attachments.register);
         let consents = self.consents(&rows, (&register, Issuer::in_schema(&context.schema)))?;
         let (mut may, mut must) = self.admitted(&context, &rows, &consents)?;
+        let mut consented = may.clone();
         let is_sample_full =
             self.apply_selection(&context, &rows, (&mut may, &mut must), scratch)?;
         self.check_exclusions(&context, &consents, is_sample_full)?;
@@ -299,11 +320,20 @@ impl<'c> Audit<'c> {
         // A sample cannot show which drugs the released orders refer to.
         let is_drug = |row: &Row<'_>| {
             let record = &row.opened.raw.record;
-            crate::shared_drugs::may_include(&context.plan, record)
+            crate::shared_drugs::may_include(record)
                 && context.patient(row).is_none()
                 && self.case.scope(&context).covers_record(&context.schema[row.file], record)
         };
-        may.extend(rows.iter().filter(|(_, row)| is_drug(row)).map(|(at, _)| *at));
+        let drugs: Places =
+            rows.iter().filter(|(_, row)| is_drug(row)).map(|(at, _)| *at).collect();
+        may.extend(&drugs);
+        consented.extend(&drugs);
+        self.check_released(&context, &rows, &consented);
+
+        // Another engine's values would add nothing to a conviction.
+        if !self.findings.is_empty() && !self.case.is_repeated() {
+            return Ok(());
+        }
         let made = self.rerun_plan(&context, &rows, &may, codes.as_ref(), scratch)?;
         self.check_fates(&context, &rows, (&may, &must), &made);
         Ok(())
@@ -430,20 +460,13 @@ impl<'c> Audit<'c> {
                 wrong.push((Verdict::AlteredValue, Fault::Output));
             }
         }
-        let Attachments { amendments, lookups, .. } = &self.attachments;
-        let has_frozen_labels = lookups.substituted().any(|(_, name)| name.ends_with(FROZEN_LABEL));
-        let is_allowed = |plan: &Plan| {
-            amendments.are_allowed(&schema, plan)
-                && (lookups.is_empty() || Rules::of_plan(plan).checks_release)
-                && (lookups.recoded_formats().next().is_none() || plan.recodes_locally())
-                && (!has_frozen_labels || frozen_class_size(plan).is_some())
-        };
-        if plan.as_ref().is_some_and(|plan| !is_allowed(plan)) {
-            wrong.push((Verdict::OtherPlan, Fault::Plan));
+        let mut different = Vec::new();
+        if plan.as_ref().is_some_and(|plan| !self.are_attachments_allowed(&schema, plan)) {
+            different.push((Verdict::OtherPlan, Fault::Plan));
         }
-        amendments.apply(&mut schema);
+        self.attachments.amendments.apply(&mut schema);
         if plan.as_ref().is_some_and(|plan| !are_coarser(plan, &openings.generalised, &schema)) {
-            wrong.push((Verdict::OtherPlan, Fault::Header));
+            different.push((Verdict::OtherPlan, Fault::Header));
         }
         if image_bytes(openings, &layouts) >= IMAGE_BYTES {
             self.draws = self.draws.min(u32::try_from(openings.rows.len()).unwrap_or(u32::MAX));
@@ -455,7 +478,12 @@ impl<'c> Audit<'c> {
         for (verdict, fault) in &wrong {
             self.find(*verdict, *fault, None, None, None);
         }
-        let plan = plan.filter(|_| wrong.is_empty())?;
+        for (verdict, fault) in &different {
+            self.differ(*verdict, *fault, None, None);
+        }
+        // A difference that does not convict must not keep the consents from being checked.
+        let is_convicted = !wrong.is_empty() || !different.is_empty() && self.case.is_repeated();
+        let plan = plan.filter(|_| !is_convicted)?;
         let key_patients = BTreeMap::new();
         let mut context = Context {
             openings,
@@ -469,6 +497,16 @@ impl<'c> Audit<'c> {
         };
         parents::prove(&mut context, &self.attachments.parents);
         Some(context)
+    }
+
+    /// Whether the plan leaves room for what the owner states beside the rows.
+    fn are_attachments_allowed(&self, schema: &[SchemaFile], plan: &Plan) -> bool {
+        let Attachments { amendments, lookups, .. } = &self.attachments;
+        let has_frozen_labels = lookups.substituted().any(|(_, name)| name.ends_with(FROZEN_LABEL));
+        amendments.are_allowed(schema, plan)
+            && !(amendments.has_precedent() && self.case.is_first())
+            && (lookups.recoded_formats().next().is_none() || plan.recodes_locally())
+            && (!has_frozen_labels || LocalRecoding::frozen_class_size(plan).is_some())
     }
 
     /// The drawn rows that are opened and in the source, each once.
@@ -650,7 +688,7 @@ impl<'c> Audit<'c> {
         let allowed = omitted
             .fold(suppression_limit(&context.plan, counted.len(), records), u64::saturating_add);
         if !drops && figures.suppressed > allowed {
-            self.find(Verdict::DroppedRows, Fault::Suppressed, None, None, None);
+            self.differ(Verdict::DroppedRows, Fault::Suppressed, None, None);
         }
     }
 
@@ -660,11 +698,21 @@ impl<'c> Audit<'c> {
         let figures = &posted.value.figures;
         let source = (posted.value.dataset, figures.dataset_version);
         let Some(agreed) = named_by(&context.plan, figures.plan) else { return Ok(()) };
-        let due = plan_for(self.ledger, agreed, (request, obligations), source)?;
-        let is_too_risky = due.case().is_some_and(|case| figures.risk_ppm > case.risk_ppm());
+        let due = plan_for(
+            self.ledger,
+            agreed,
+            (request, obligations),
+            self.case.challenge.release,
+            source,
+        )?;
+        // Another engine may have found another case. It is bound by the one that it states.
+        let case = if self.case.is_repeated() { due.case() } else { context.plan.case() };
+        let is_too_risky = case.is_some_and(|case| figures.risk_ppm > case.risk_ppm());
         let due = with_needs(due, context.selection.as_ref());
-        if is_too_risky || !due.is_ok_and(|due| due.digest() == context.plan.digest()) {
+        if is_too_risky {
             self.find(Verdict::OtherPlan, Fault::Strength, None, None, None);
+        } else if !due.is_ok_and(|due| due.digest() == context.plan.digest()) {
+            self.differ(Verdict::OtherPlan, Fault::Strength, None, None);
         }
         Ok(())
     }
@@ -677,7 +725,7 @@ impl<'c> Audit<'c> {
     ) -> Result<Codes, LedgerError> {
         let secrets = context.keys.study(self.case.challenge.release, context.plan.head.suite);
         // Only an earlier delivery can have given a patient another identity than the source's.
-        let is_first = self.case.posted.version == 1 && self.case.first.is_none();
+        let is_first = self.case.is_first();
         self.attachments.pins.retain(|_, input| input.is_none() || !is_first);
         let pins = &self.attachments.pins;
         let proven = match study_of(&self.case.grant.terms) {
@@ -755,7 +803,7 @@ impl<'c> Audit<'c> {
         let purpose = self.case.purpose(self.ledger, context, &models)?;
         let drawn: Vec<_> = may.iter().map(|at| &rows[at]).collect();
         let Ok(found) = repeat(selection, context, &drawn, &shown, &purpose, scratch) else {
-            self.find(Verdict::OtherPlan, Fault::PlanFails, None, None, None);
+            self.differ(Verdict::OtherPlan, Fault::PlanFails, None, None);
             return Ok(true);
         };
         self.draws = self.draws.min(found.draws);
@@ -848,11 +896,29 @@ impl<'c> Audit<'c> {
                     // If the plan fails on these rows, it would have failed on all of them. So
                     // another plan was used.
                     tracing::warn!(file = %schema.path, "the plan fails on opened rows: {reason}");
-                    self.find(Verdict::OtherPlan, Fault::PlanFails, Some(&schema.path), None, None);
+                    self.differ(Verdict::OtherPlan, Fault::PlanFails, Some(&schema.path), None);
                 }
             }
         }
         Ok(made)
+    }
+
+    /// Checks that each row in the release has a consent and a grant, and is where it is said to be.
+    fn check_released(
+        &mut self,
+        context: &Context<'_>,
+        rows: &BTreeMap<(usize, u64), Row<'_>>,
+        consented: &Places,
+    ) {
+        for (at, row) in rows {
+            let Fate::Released { place, released } = &row.opened.fate else { continue };
+            let (name, number) = (context.schema[row.file].path.as_str(), Some(row.opened.row));
+            if !consented.contains(at) {
+                self.find(Verdict::NoConsent, Fault::Consent, Some(name), number, None);
+            } else if !context.is_released(name, *place, released) {
+                self.find(Verdict::DroppedRows, Fault::Place, Some(name), number, None);
+            }
+        }
     }
 
     /// Checks that each row was treated as required, and that its released record is right.
@@ -872,12 +938,12 @@ impl<'c> Audit<'c> {
             if let (Some(output), Some(rerun)) = (output, rerun) {
                 let released = output.header.as_ref().map(|header| header.record.as_slice());
                 if !headers_agree(layout, rerun.header.as_deref(), released, &columns.labelled()) {
-                    self.find(Verdict::OtherPlan, Fault::Header, Some(name), None, None);
+                    self.differ(Verdict::OtherPlan, Fault::Header, Some(name), None);
                     continue;
                 }
             }
             if rerun.is_some_and(|rerun| rerun.epsilon > self.case.posted.value.figures.epsilon) {
-                self.find(Verdict::OtherPlan, Fault::Loss, Some(name), None, None);
+                self.differ(Verdict::OtherPlan, Fault::Loss, Some(name), None);
             }
             let (mut labels, mut compared) = (Labels::default(), 0);
             let mut altered: BTreeMap<Option<String>, Vec<Finding>> = BTreeMap::new();
@@ -886,8 +952,9 @@ impl<'c> Audit<'c> {
                 if !may.contains(at) {
                     match row.opened.fate {
                         Fate::Outside | Fate::Dropped => self.checked.outside += 1,
+                        // The criteria of a selection read what the plan makes of the rows.
                         Fate::Released { .. } => {
-                            self.find(Verdict::NoConsent, Fault::Consent, Some(name), number, None);
+                            self.differ(Verdict::NoConsent, Fault::Consent, Some(name), number);
                         }
                     }
                     continue;
@@ -906,14 +973,13 @@ impl<'c> Audit<'c> {
                         self.checked.suppressed += 1;
                     }
                     (Fate::Outside | Fate::Dropped, Some(_)) => {
-                        self.find(Verdict::DroppedRows, Fault::LeftOut, Some(name), number, None);
+                        self.differ(Verdict::DroppedRows, Fault::LeftOut, Some(name), number);
                     }
                     (Fate::Released { .. }, None) => {
-                        self.find(Verdict::OtherPlan, Fault::NotDropped, Some(name), number, None);
+                        self.differ(Verdict::OtherPlan, Fault::NotDropped, Some(name), number);
                     }
                     (Fate::Released { place, released }, Some(expected)) => {
                         if !context.is_released(name, *place, released) {
-                            self.find(Verdict::DroppedRows, Fault::Place, Some(name), number, None);
                             continue;
                         }
                         compared += 1;
@@ -948,11 +1014,11 @@ impl<'c> Audit<'c> {
                 {
                     findings.iter_mut().for_each(|finding| finding.verdict = Verdict::OtherPlan);
                 }
-                self.findings.extend(findings);
+                self.differences.extend(findings);
             }
         }
         if self.checked.suppressed > self.case.posted.value.figures.suppressed {
-            self.find(Verdict::DroppedRows, Fault::Suppressed, None, None, None);
+            self.differ(Verdict::DroppedRows, Fault::Suppressed, None, None);
         }
     }
 

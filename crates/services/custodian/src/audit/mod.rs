@@ -18,9 +18,10 @@
 //! - *Later withdrawals.* The rows of a patient who withdrew between the release and the challenge
 //!   are withheld too, with their released records. After one such withdrawal, a modified custodian
 //!   can hide any record of that version. [`Judgement::unproven`] says when a record was withheld.
-//! - *Rules.* A correction of the software may change the result of a plan for the same data. So a
-//!   release made under other rules passes if this version reproduces it. If the result differs,
-//!   there is no verdict: [`AuditError::OtherRules`].
+//! - *Engines.* A correction of the software may change the result of a plan for the same data. So
+//!   another engine's release passes if this one reproduces it, and otherwise there is no verdict
+//!   on its values: [`AuditError::OtherRules`]. The owner names the engine, so faults that need no
+//!   repetition convict under any name: those of consents, classes, proofs and commitments.
 //! - *The whole table.* The result of a search for k-anonymity depends on all records. For a
 //!   generalised column, rows show that the earlier rules were applied and that equal values got
 //!   equal labels. They do not show that the labels come from the search, or that a record had to
@@ -86,8 +87,11 @@ pub enum AuditError {
     /// The secret belongs to another challenge.
     #[error("the secret does not match the challenge's key")]
     OtherSecret,
-    /// The release was made under other rules, and this version does not reproduce it.
-    #[error("the release was made by `{engine}`; audit it with that version")]
+    /// Another engine made the release, and this one comes to other values. All else holds.
+    #[error(
+        "the release was made by `{engine}`; its consents and proofs hold, but only that version \
+         can judge its values: audit it with that version"
+    )]
     OtherRules {
         /// The engine that made it, as the ledger says.
         engine: Slug,

@@ -111,7 +111,7 @@ fn run(
     let settled = Settled {
         format: Some(opened.layout.format()),
         hints: opened.layout.hints(),
-        kinds: opened.schema.kinds(purpose.plan),
+        kinds: opened.schema.kinds(),
         patient: None,
         positions: records::positions(opened.layout, chosen.iter().copied().collect()),
     };

@@ -218,8 +218,7 @@ impl<'a> Masker<'a> {
             || self.known.occurs_in(text);
         if is_suspect && !is_measurement {
             let mut masked = String::new();
-            let cleaner = Cleaner::default().with_corrections(true).with_clinical_facts(true);
-            let cleaner = cleaner.except_kinds(&self.kept);
+            let cleaner = Cleaner::default().except_kinds(&self.kept);
             if !cleaner.clean(text, &[&self.known], &Tags, &mut masked).is_empty() {
                 *text = masked;
             }

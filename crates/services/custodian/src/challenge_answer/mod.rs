@@ -271,12 +271,24 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             links,
             known: sides.private.known.take(),
         };
+        // Where the rules have changed, the release's own engine may need lookups that this one
+        // does not, and would convict for their absence.
+        let has_other_lookups =
+            !sides.private.lookups.is_empty() && !receipt.has_cumulative_classes();
         let lookups = self.needed_lookups(&openings, &withheld, posted, &plan, &mut sides)?;
         // Earlier versions can still judge an answer that withholds nothing.
         let exclusions =
             Some(exclusions).filter(|it| !it.grounds.is_empty() || selection.is_some());
-        let attachments =
-            Attachments { exclusions, pins, lookups, parents, amendments, selection, register };
+        let attachments = Attachments {
+            exclusions,
+            pins,
+            lookups,
+            has_other_lookups,
+            parents,
+            amendments,
+            selection,
+            register,
+        };
         Ok((openings, attachments))
     }
 
@@ -558,7 +570,9 @@ impl Sides {
         if !amendments.names_patients() {
             return Ok(amendments);
         }
-        let (models, mut drawn) = (Models::new(&self.schema, plan, patient), BTreeSet::new());
+        let mut schema = self.schema.clone();
+        amendments.apply(&mut schema);
+        let (models, mut drawn) = (Models::new(&schema, plan, patient), BTreeSet::new());
         for (at, side) in self.source.iter().enumerate() {
             let Some(key) = models.patient_key(&side.records.name) else { continue };
             let places = rows.clone().filter_map(|row| self.place(*row).ok());

@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Plan, Privacy};
-use medveil_deid_core::rules::Rules;
-use medveil_errors::phrase;
+
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
 use medveil_schema::variables::Place;
 use medveil_schema::{Column, KnownAs, Table, ValueType};
@@ -61,27 +60,6 @@ impl Scope<'_> {
         }
     }
 
-    /// Refuses a plan from before variables, unless it treats each one rightly as its column.
-    pub(crate) fn check_variables(&self, plan: &Plan) -> Result<(), Reason> {
-        if Rules::of_plan(plan).describes_variables {
-            return Ok(());
-        }
-        for file in self.tables().filter(|file| self.covers_file(file) != Some(false)) {
-            let is_plain = |it: &Column| it.follows_host() && self.grants(file, &it.name);
-            if let Some((Column { name, .. }, _)) = file.placed().find(|(it, _)| !is_plain(it)) {
-                let path = &file.path;
-                let fault = phrase!(
-                    "{path}: `{name}` is no column of its own, and this plan cannot protect it; \
-                     agree on a plan with rules 6 or later",
-                    "{path}：`{name}` 不是单独的一列，此方案无法保护它；\
-                     请改用第 6 版或更新规则的方案"
-                );
-                return Err(Reason::PlanRefused { fault: fault.into() });
-            }
-        }
-        Ok(())
-    }
-
     /// Whether the selection allows records without a patient, which no criterion can judge.
     pub(crate) fn covers_unattributed(&self, file: &SchemaFile) -> bool {
         !self.selection.is_some_and(Selection::has_criteria) || file.is_reference(self.patient)
@@ -118,7 +96,7 @@ impl Scope<'_> {
         let is_waived = |need: &&str| {
             let mut covered = Vec::new();
             for file in self.tables() {
-                let kinds = file.kinds(plan);
+                let kinds = file.kinds();
                 for name in file.entry_names() {
                     let kind = kinds.get(name).copied().flatten();
                     if same_header(name, need) || kind.map(Kind::name) == Some(*need) {
@@ -136,7 +114,7 @@ impl Scope<'_> {
     pub(crate) fn check_filters(&self, plan: &Plan) -> Result<(), Reason> {
         let is_selected = |file: &&SchemaFile| self.selection.is_none_or(|s| s.has_file(file));
         for file in self.tables().filter(is_selected) {
-            let (path, kinds) = (&file.path, file.kinds(plan));
+            let (path, kinds) = (&file.path, file.kinds());
             for name in self.uncovered(file) {
                 let rule = plan.rule_in_table(path, name, kinds.get(name).copied().flatten());
                 if rule.is_some_and(|rule| plan.rules[rule].action.drops_records()) {

@@ -239,7 +239,7 @@ fn check_plan(plan: &Plan, dataset: &Dataset, named: &str) -> Result<(), Reason>
         return Err(unfit("a custodian draws no random codes"));
     }
     for file in dataset.schema.iter().filter(|it| it.layout().is_some_and(|it| it.is_table())) {
-        let (kinds, patient) = (file.kinds(plan), file.patient_column(named));
+        let (kinds, patient) = (file.kinds(), file.patient_column(named));
         // `None` if the column gets no pseudonyms.
         let is_linked = |name: &str, kind| {
             let rule = &plan.rules[plan.rule_in_table(&file.path, name, kind)?];

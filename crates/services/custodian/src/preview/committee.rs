@@ -121,7 +121,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         let (dataset_version, mut source) = self.current(dataset)?;
         require_confirmed(&plan, &source.schema)?;
         self.amend_for_selection(
-            NO_REQUEST,
+            (NO_REQUEST, 1),
             (dataset, dataset_version),
             &mut source,
             grant,

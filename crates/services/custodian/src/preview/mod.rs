@@ -266,7 +266,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
     ) -> Result<Estimate, JobError> {
         let (dataset_version, mut dataset) = self.current(id)?;
         self.amend_for_selection(
-            NO_REQUEST,
+            (NO_REQUEST, 1),
             (id, dataset_version),
             &mut dataset,
             grant,
@@ -307,6 +307,7 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
             folder: folder.clone(),
             selection,
             is_preview: true,
+            posted_root: None,
         };
         let figures = self.apply_plan(target, &progress, cohort, grant)?;
         let receipt = std::fs::read_to_string(folder.join("receipt.json"));

@@ -4,6 +4,7 @@
 //! would narrow it down. All of this follows from the ledger, so an auditor and a restored node
 //! find the same key.
 
+use medveil_deid_core::receipt::repeats;
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::state::exposure::{self, Exposure};
 use medveil_ledger::state::release::{Figures, Release};
@@ -50,6 +51,18 @@ pub(crate) fn first_request(
         first = Some(earlier.value.request);
     }
     Ok(first)
+}
+
+/// The delivery that was posted before a request's delivery `number`, under the same key.
+pub(crate) fn posted_before(
+    ledger: &dyn Reader,
+    (request, number): (RequestId, u64),
+    dataset: DatasetId,
+) -> Result<Option<Versioned<Release>>, LedgerError> {
+    if number > 1 {
+        return version::<Release>(ledger, &ReleaseId::derive(request, dataset), number - 1);
+    }
+    Ok(predecessor(ledger, request, dataset)?.map(|(_, posted)| posted))
 }
 
 /// The release that a request continues, in its latest version: the recipient's last one for the
@@ -134,8 +147,17 @@ pub(crate) fn mark_patient_index(engine: Slug) -> Slug {
     Slug::new(&format!("{PATIENT_INDEX}{engine}")).expect("the name of the engine is short")
 }
 
-/// The name of the engine that made a release, without these marks.
-pub(crate) fn unmarked(engine: &Slug) -> &str {
+/// The name of the engine that made a release, as its receipt has it.
+pub(crate) fn engine_name(engine: &Slug) -> String {
+    unmarked(engine).replacen('-', " ", 1).replacen('-', ".", 2)
+}
+
+/// Whether this program gives the same results as the engine that a release names.
+pub(crate) fn is_repeated(engine: &Slug) -> bool {
+    repeats(unmarked(engine))
+}
+
+fn unmarked(engine: &Slug) -> &str {
     engine.as_str().trim_start_matches(CONTINUED).trim_start_matches(PATIENT_INDEX)
 }
 

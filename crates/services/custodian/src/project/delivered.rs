@@ -4,22 +4,28 @@
 //! private notes of the run lead from each released record to its patient.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use medveil_deid_core::receipt::Receipt;
 use medveil_ledger::state::release::Release;
-use medveil_ledger::{DatasetId, ReleaseId};
+use medveil_ledger::{DatasetId, ReleaseId, Versioned};
 
 use super::comparison::{each_file, read_receipt};
 use super::note::read_withdrawn;
+use super::precedent::delivery_id;
 use super::pseudonyms::Pseudonyms;
 use super::withdrawn::{Alias, History};
 use crate::custodian::Custodian;
-use crate::error::{CustodianError, JobError};
+use crate::error::{CustodianError, JobError, file_fault};
+use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::layout::{Layout, SchemaFile};
 use crate::ledger::{Ledger, version};
+use crate::plans::by_record;
+use crate::progress::{Cohort, Progress};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
+use crate::release::Target;
 use crate::run::Private;
 use crate::source::Dataset;
 use crate::vault::Vault;
@@ -41,7 +47,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let folder = self.release_folder(id, number);
             let Some(receipt) = read_receipt(&folder) else { continue };
             let Some(posted) = version::<Release>(&self.ledger, &id, number)? else { continue };
-            let aliases = match self.aliases((id, number), &posted.value, &receipt) {
+            let private = self.read_private(id, number);
+            let aliases = match self.aliases(&posted.value, (&folder, &receipt), private) {
                 Ok(aliases) => aliases,
                 Err(JobError::Reason(_)) => continue,
                 Err(JobError::Error(error)) => return Err(error),
@@ -50,6 +57,51 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             history.record(number, &aliases, &read_withdrawn(&folder))?;
         }
         Ok(())
+    }
+
+    /// Records the pseudonyms of a posted delivery whose files are lost and cannot be repeated.
+    ///
+    /// Every engine gives a patient the same pseudonym, so another run shows them. It suppresses
+    /// nobody: a list of deletions may name too many, but never too few.
+    pub(crate) fn record_lost_delivery(
+        &self,
+        posted: &Versioned<Release>,
+        mut cohort: Cohort,
+        grant: &Grant,
+    ) -> Result<(), JobError> {
+        let (id, version) = delivery_id(posted);
+        let Release { request, dataset, .. } = posted.value;
+        let history = History::new(&self.store.db, id);
+        if history.is_recorded(version)? {
+            return Ok(());
+        }
+        if self.open_version(dataset, cohort.dataset_version).is_err() {
+            cohort.dataset_version = self.current(dataset)?.0;
+        }
+
+        // If the custodian is killed, its next start removes this folder by its prefix.
+        let scratch = tempfile::Builder::new().prefix("run-").tempdir_in(&self.settings.folder);
+        let scratch = scratch.map_err(file_fault(&self.settings.folder))?;
+        let selection = self.selection(request, &grant.request.ask)?;
+        let target = Target {
+            id,
+            version,
+            members: self.store.members(id, version)?,
+            folder: scratch.path().join("release"),
+            selection: selection.as_ref(),
+            is_preview: false,
+            posted_root: None,
+        };
+        let plan = self.due_plan(grant, id, (dataset, cohort.dataset_version), target.selection)?;
+        let progress = Progress::new(request, dataset);
+        let trial = self.run_plan(&target, &progress, cohort, (grant, &by_record(&plan)))?;
+
+        let receipt = read_receipt(&target.folder).ok_or(Reason::Destroyed)?;
+        let mut repeated = posted.value.clone();
+        repeated.figures.dataset_version = cohort.dataset_version;
+        let private = Ok(trial.result.private);
+        let aliases = self.aliases(&repeated, (&target.folder, &receipt), private)?;
+        Ok(history.record(version, &aliases, &BTreeSet::new())?)
     }
 
     /// The schema of a version of a dataset, or else of its latest one.
@@ -66,12 +118,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     fn aliases(
         &self,
-        (id, number): (ReleaseId, u64),
         posted: &Release,
-        receipt: &Receipt,
+        (folder, receipt): (&Path, &Receipt),
+        private: Result<Private, JobError>,
     ) -> Result<BTreeSet<Alias>, JobError> {
         // The source of an old delivery may be gone. Its pseudonyms count all the same.
-        let origins = match self.origins((id, number), posted, receipt) {
+        let origins = match private.and_then(|private| self.origins(posted, receipt, private)) {
             Ok(origins) => Some(origins),
             Err(JobError::Reason(_)) => None,
             Err(error) => return Err(error),
@@ -81,7 +133,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let schema = self.schema_of(posted.dataset, posted.figures.dataset_version)?;
         let finder = Pseudonyms::new(&schema, &settings.patient);
         let mut aliases = BTreeSet::new();
-        let read = each_file(&self.release_folder(id, number), finder, |file, pseudonyms| {
+        let read = each_file(folder, finder, |file, pseudonyms| {
             let patients = origins.as_ref().and_then(|origins| origins.patients(file));
             let patients = patients.filter(|patients| patients.len() == pseudonyms.len());
             let mut patients = patients.unwrap_or_default().into_iter();
@@ -97,15 +149,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     fn origins(
         &self,
-        (id, number): (ReleaseId, u64),
         posted: &Release,
         receipt: &Receipt,
+        private: Private,
     ) -> Result<Origins, JobError> {
         let (settings, _) = self.dataset(posted.dataset)?;
         let source = self.open_version(posted.dataset, posted.figures.dataset_version)?;
         let patients = RecordPatients::read(&source, &settings.patient)?;
-        let private = self.read_private(id, number)?;
 
+        let id = ReleaseId::derive(posted.request, posted.dataset);
         let keys = self.release_keys(posted.request, posted.dataset)?;
         let plan = receipt.plan().map_err(|_| Reason::Destroyed)?;
         let orders = source.files.iter().map(|file| keys.order(id, &plan, &file.name)).collect();

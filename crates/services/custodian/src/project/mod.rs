@@ -20,6 +20,7 @@ mod copy;
 mod deletions;
 mod delivered;
 mod note;
+pub(crate) mod precedent;
 mod pseudonyms;
 pub(crate) mod register;
 pub(crate) mod removals;

@@ -3,12 +3,15 @@
 
 use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
+use medveil_deid_core::receipt::Receipt;
+use medveil_ledger::Versioned;
+use medveil_ledger::state::release::Release;
 use medveil_table::LocalRecoding;
 use rusqlite::{OptionalExtension as _, params};
 
 use super::DeliveryId;
-use super::continuation::predecessor;
+use super::continuation::posted_before;
+use super::precedent::{FormerRules, delivery_id};
 use crate::custodian::Custodian;
 use crate::error::JobError;
 use crate::interrupt::Interrupt;
@@ -17,6 +20,7 @@ use crate::progress::Progress;
 use crate::reason::Reason;
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
+use crate::versions::reading_tables;
 
 /// It is added to older files, whose readers ignore it.
 pub(crate) const TABLE: &str = "
@@ -30,37 +34,73 @@ pub(crate) const TABLE: &str = "
 /// The number of a release's registers that are kept, to rebuild a challenged delivery.
 const KEPT: u64 = 8;
 
-/// The k of a plan, if its deliveries freeze their labels.
-pub(crate) fn frozen_class_size(plan: &Plan) -> Option<u64> {
-    LocalRecoding::frozen_class_size(plan).filter(|_| Rules::of_plan(plan).freezes_labels)
-}
-
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The register that a delivery with classes of `k` must follow.
     pub(crate) fn register_before(
         &self,
-        (id, version): DeliveryId,
+        version: u64,
         progress: &Progress,
-        k: u64,
+        (plan, k): (&Plan, u64),
     ) -> Result<Sealed, JobError> {
-        let (id, last) = match version {
-            1 => match predecessor(&self.ledger, progress.request, progress.dataset)? {
-                Some((continued, posted)) => (continued, posted.version),
-                None => return Ok(Sealed::default()),
-            },
-            _ => (id, version - 1),
-        };
-        let Some((stored, frozen, register)) = self.store.frozen_labels((id, last))? else {
-            return Err(lost_labels());
-        };
-        // A restore may have lost later registers. Deliveries without newcomers added no labels.
-        for lost in stored + 1..=last {
-            if !self.store.members(id, lost)?.is_subset(&self.store.members(id, stored)?) {
-                return Err(lost_labels());
-            }
-        }
+        let before = posted_before(&self.ledger, (progress.request, version), progress.dataset)?;
+        let Some(before) = before else { return Ok(Sealed::default()) };
+        let (frozen, register) = self.register_after(&before, plan)?;
         // A repeated request may need larger classes. Its delivery is then compared with the last.
         Ok(if k > frozen { Sealed::default() } else { register })
+    }
+
+    /// The register that a posted delivery has left, after the k that its labels meet.
+    fn register_after(
+        &self,
+        posted: &Versioned<Release>,
+        plan: &Plan,
+    ) -> Result<(u64, Sealed), JobError> {
+        let (id, last) = delivery_id(posted);
+        let stored = self.store.frozen_labels((id, last))?;
+        if let Some((version, k, register)) = &stored
+            && !self.has_newcomers_since((id, *version), last)?
+        {
+            return Ok((*k, register.clone()));
+        }
+
+        // A restore has lost the register, or the delivery's engine has kept none.
+        if let Some(receipt) = self.posted_receipt(posted) {
+            return self.import_labels(posted, &receipt);
+        }
+        // If each delivery had labels of its own, none were promised to stay.
+        if stored.is_none() && FormerRules::of(&posted.value, plan) < FormerRules::FrozenLabels {
+            return Ok((0, Sealed::default()));
+        }
+        Err(lost_labels((id, last)))
+    }
+
+    /// Whether a later version up to `last` has patients whom this one lacks. Others add no labels.
+    fn has_newcomers_since(&self, (id, version): DeliveryId, last: u64) -> Result<bool, JobError> {
+        for later in version + 1..=last {
+            if !self.store.members(id, later)?.is_subset(&self.store.members(id, version)?) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Stores the labels that a delivery's files show as its register.
+    fn import_labels(
+        &self,
+        posted: &Versioned<Release>,
+        receipt: &Receipt,
+    ) -> Result<(u64, Sealed), JobError> {
+        let delivery @ (id, number) = delivery_id(posted);
+        let plan = receipt.plan().map_err(|_| lost_labels(delivery))?;
+        let k = LocalRecoding::frozen_class_size(&plan).unwrap_or(0);
+        let keys = self.release_keys(posted.value.request, posted.value.dataset)?;
+        let study = keys.study(id, receipt.suite);
+        let folder = self.release_folder(id, number);
+        let job = reading_tables(&self.settings);
+        let register = medveil_run::import_delivery((&folder, receipt), number, &study, &job);
+        let register = register.ok_or_else(|| lost_labels(delivery))?;
+        self.store.set_frozen_labels(delivery, k, &register)?;
+        Ok((k, register))
     }
 }
 
@@ -102,8 +142,11 @@ impl Store {
     }
 }
 
-fn lost_labels() -> JobError {
-    let fault = "the labels of an earlier delivery are lost, and new ones would break k; restore a \
-                 later backup, or recall the release";
-    Reason::PlanRefused { fault: fault.into() }.into()
+fn lost_labels((release, version): DeliveryId) -> JobError {
+    let fault = format!(
+        "the labels of an earlier delivery are lost, and new ones would break k; restore a later \
+         backup, put a copy of that delivery into `releases/{release}/{version}`, or recall the \
+         release"
+    );
+    Reason::PlanRefused { fault }.into()
 }

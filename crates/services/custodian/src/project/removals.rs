@@ -65,7 +65,7 @@ impl Removals {
         let table = |file: &SchemaFile| {
             let days: BTreeMap<_, _> = file.common_dates().collect();
             let emptied: BTreeSet<_> = amendments.removed(plan, &file.path).collect();
-            let delivered = columns(file, plan).iter().map(|column| Delivered {
+            let delivered = columns(file).iter().map(|column| Delivered {
                 name: column.name.clone(),
                 days: days.get(&column.name).into_iter().flatten().map(|it| it.to_iso()).collect(),
                 is_emptied: emptied.contains(column.name.as_str()),
@@ -78,11 +78,7 @@ impl Removals {
     }
 
     /// What these deliveries tell the check of a later version, by file.
-    pub(crate) fn recall(
-        earlier: &[Removals],
-        files: &[SchemaFile],
-        plan: &Plan,
-    ) -> BTreeMap<String, Recalled> {
+    pub(crate) fn recall(earlier: &[Removals], files: &[SchemaFile]) -> BTreeMap<String, Recalled> {
         let paths: BTreeSet<&String> = files.iter().map(|file| &file.path).collect();
         let tables = || earlier.iter().flat_map(|delivery| &delivery.0);
         let recall = |file: &SchemaFile| {
@@ -93,7 +89,7 @@ impl Removals {
             let delivered: Vec<&Delivered> = own.flat_map(|(_, columns)| columns).collect();
             let had_common_days = delivered.iter().any(|it| it.has_common_days());
             let mut own = Recalled::default();
-            for column in columns(file, plan) {
+            for column in columns(file) {
                 let is_number = column.value_type == ValueType::Number;
                 let is_alike = |(it, _): (&Delivered, bool)| {
                     it.has_common_days()
@@ -113,15 +109,9 @@ impl Removals {
 
     /// Removes from a later version of the dataset what these deliveries, oldest first, have
     /// removed. A column that the steward has reviewed is not emptied.
-    pub(crate) fn repeat(
-        earlier: &[Removals],
-        files: &mut [SchemaFile],
-        to: &mut Amendments,
-        plan: &Plan,
-    ) {
+    pub(crate) fn repeat(earlier: &[Removals], files: &mut [SchemaFile], to: &mut Amendments) {
         let forerunners = |file, column| all_forerunners(earlier, file, column);
-        let all =
-            || files.iter().flat_map(|file| columns(file, plan).iter().map(move |it| (file, it)));
+        let all = || files.iter().flat_map(|file| columns(file).iter().map(move |it| (file, it)));
         // A run knows common days by the name of their column, in whichever table.
         let mut days: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for (file, column) in all().filter(|(_, column)| column.is_date()) {
@@ -183,8 +173,8 @@ fn all_forerunners<'a>(
     })
 }
 
-fn columns<'a>(file: &'a SchemaFile, plan: &Plan) -> &'a [Column] {
-    file.model(plan).map_or(&[], |model| &model.columns)
+fn columns(file: &SchemaFile) -> &[Column] {
+    file.model().map_or(&[], |model| &model.columns)
 }
 
 impl Store {

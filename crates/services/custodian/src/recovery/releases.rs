@@ -1,12 +1,19 @@
 //! Rebuilds posted releases that the folder lacks. The ledger names the source's version and the
 //! height of the consents, runs are deterministic, and the posted root verifies the result.
+//!
+//! Another engine's release may not come out the same. Its patients and their pseudonyms are then
+//! recovered without it, and the next delivery takes its place.
 
+use medveil_deid_core::plan::Plan;
 use medveil_ledger::state::challenge::Challenge;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::destruction::Destruction;
-use medveil_ledger::state::release::Release;
+use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::{Request, RequestStatus, Subject};
-use medveil_ledger::{ChallengeId, DatasetId, ObjectRef, OrganisationId, ReleaseId, Versioned};
+use medveil_ledger::{
+    ChallengeId, DatasetId, ObjectRef, OrganisationId, ReleaseId, Slug, Versioned,
+};
+use medveil_table::LocalRecoding;
 use rusqlite::params;
 
 use super::held;
@@ -17,10 +24,11 @@ use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, Tip, at, latest, version};
 use crate::progress::{Cohort, Progress};
-use crate::project::continuation::predecessor;
-use crate::project::register::frozen_class_size;
+use crate::project::continuation::{is_repeated, predecessor};
+use crate::project::precedent::delivery_id;
 use crate::project::withdrawn::History;
 use crate::reason::Reason;
+use crate::release::not_the_posted_one;
 use crate::retry;
 use crate::selection::members::Draft;
 use crate::store::{Given, JobKind, Store, StoreError, integer, number};
@@ -150,10 +158,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         is_destroyed: bool,
     ) -> Result<(), JobError> {
         let (number, Release { request, dataset, figures, .. }) = (posted.version, &posted.value);
-        let files = self.leftovers(id, number);
-        let remove_files = || files.iter().try_for_each(|path| remove(path));
-        // A backup may hold an attempt that was never posted.
-        remove_files()?;
+        let is_own_engine = is_repeated(&figures.engine);
+        // A backup may hold an attempt that was never posted. But the posted files of another
+        // engine may be the only ones that there will ever be.
+        let keeps_files = !is_own_engine && self.posted_receipt(posted).is_some();
+        if !keeps_files {
+            self.remove_version((id, number))?;
+        }
         self.adopt_copy(*dataset, figures.dataset_version)?;
         let is_known = self.store.is_posted(id, number)?;
         if !is_known {
@@ -161,50 +172,97 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.rebuild_members(id, posted, grant)?;
         }
         let is_needed = !is_destroyed && self.may_be_opened(id, number)?;
-        // Later deliveries can only be rebuilt with the labels of this one.
-        let lacks_labels = !is_known
-            && self.agreed_plan(grant).is_ok_and(|plan| frozen_class_size(&plan).is_some());
-        // The recipient may have to delete patients who are in no other version.
         let is_project = !is_destroyed && self.is_project(grant)?;
+        if keeps_files && self.read_private(id, number).is_ok() {
+            return if is_needed { self.describe(id, number) } else { Ok(()) };
+        }
+
+        // Later deliveries can only be rebuilt with the labels of this one.
+        let freezes_labels = |plan: Plan| LocalRecoding::frozen_class_size(&plan).is_some();
+        let lacks_labels = !is_known && self.agreed_plan(grant).is_ok_and(freezes_labels);
+        // The recipient may have to delete patients who are in no other version.
         let lacks_pseudonyms = is_project && self.lacks_pseudonyms(id, number)?;
         if !is_needed && !lacks_labels && !lacks_pseudonyms {
             return Ok(());
         }
         let progress = Progress::new(*request, *dataset);
-        let again = Progress { risk_before_ppm: Some(figures.risk_ppm), ..progress.clone() };
-        let cohort = Cohort {
-            at: figures.cohort_at,
-            dataset_version: figures.dataset_version,
-            patients: figures.patients,
-            added: figures.added,
-            removed: figures.removed,
+        let repeated = match keeps_files {
+            true => Err(Reason::PlanFailed { fault: "its private notes are lost".into() }.into()),
+            false => self.repeat(posted, grant, is_known),
         };
-        let error = match self.make(id, number, &again, cohort, grant) {
-            Ok(made) if (made.root, made.seed) == (figures.root, figures.seed) => {
-                if !is_needed {
-                    if is_project {
-                        self.record_deliveries(id)?;
-                    }
-                    return Ok(remove_files()?);
-                }
+        let mut reason = match repeated {
+            Ok(()) if is_needed => {
                 self.write_note((id, number), &progress, grant, figures)?;
                 return self.describe(id, number);
             }
-            Ok(_) => Reason::PlanFailed { fault: "the result is not the posted one".into() }.into(),
+            Ok(()) => {
+                if is_project {
+                    self.record_deliveries(id)?;
+                }
+                return Ok(self.remove_version((id, number))?);
+            }
+            Err(JobError::Reason(reason)) => reason,
+            Err(error) => return Err(error),
+        };
+
+        if !is_own_engine {
+            if is_project {
+                self.recover_pseudonyms(posted, grant)?;
+            }
+            reason = other_engine(figures.engine, &reason);
+        }
+        if !is_needed {
+            tracing::info!(release = %id, version = number, %reason, "a replaced version is lost");
+            return Ok(());
+        }
+        // Only the latest version can be challenged, so the next one makes up for the loss.
+        self.store.add(JobKind::Release, id.0, number + 1, progress.to_text())?;
+        Err(reason.into())
+    }
+
+    /// Makes a posted version again. If the result is another, nothing remains of it.
+    fn repeat(
+        &self,
+        posted: &Versioned<Release>,
+        grant: &Grant,
+        is_known: bool,
+    ) -> Result<(), JobError> {
+        let Release { request, dataset, ref figures, .. } = posted.value;
+        let delivery = delivery_id(posted);
+        let risk_before_ppm = Some(figures.risk_ppm);
+        let progress = Progress { risk_before_ppm, ..Progress::new(request, dataset) };
+        let made = self.make(delivery, &progress, cohort_of(figures), grant, Some(figures.root));
+        let error = match made {
+            Ok(made) if made.seed == figures.seed => return Ok(()),
+            Ok(_) => not_the_posted_one().into(),
             Err(error) => error,
         };
-        remove_files()?;
+        self.remove_version(delivery)?;
         if !is_known {
-            self.store.remove_frozen_labels((id, number))?;
-        }
-        if matches!(error, JobError::Reason(_)) {
-            if !is_needed {
-                return Ok(());
-            }
-            // Only the latest version can be challenged, so the next one makes up for the loss.
-            self.store.add(JobKind::Release, id.0, number + 1, progress.to_text())?;
+            self.store.remove_frozen_labels(delivery)?;
         }
         Err(error)
+    }
+
+    /// Keeps the list of deletions complete, although a version cannot be made again.
+    fn recover_pseudonyms(
+        &self,
+        posted: &Versioned<Release>,
+        grant: &Grant,
+    ) -> Result<(), CustodianError> {
+        match self.record_lost_delivery(posted, cohort_of(&posted.value.figures), grant) {
+            Ok(()) => {}
+            Err(JobError::Reason(reason)) => {
+                let (release, version) = delivery_id(posted);
+                tracing::warn!(%release, version, %reason, "cannot recover a delivery's pseudonyms");
+            }
+            Err(JobError::Error(error)) => return Err(error),
+        }
+        Ok(())
+    }
+
+    fn remove_version(&self, (id, number): (ReleaseId, u64)) -> Result<(), CustodianError> {
+        self.leftovers(id, number).iter().try_for_each(|path| remove(path))
     }
 
     /// Whether a version has patients whose pseudonyms no other delivery shows.
@@ -233,7 +291,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let selection = self.selection(posted.value.request, &grant.request.ask)?;
         let version = (*dataset, source_version);
         self.amend_for_selection(
-            posted.value.request,
+            (posted.value.request, posted.version),
             version,
             &mut source,
             grant,
@@ -280,6 +338,24 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         Ok(latest::<Release>(&self.ledger, &id)?.is_some_and(|last| last.version == number))
     }
+}
+
+fn cohort_of(figures: &Figures) -> Cohort {
+    Cohort {
+        at: figures.cohort_at,
+        dataset_version: figures.dataset_version,
+        patients: figures.patients,
+        added: figures.added,
+        removed: figures.removed,
+    }
+}
+
+fn other_engine(engine: Slug, cause: &Reason) -> Reason {
+    let fault = format!(
+        "`{engine}` made the release, and this version does not repeat it ({cause}); the next \
+         delivery replaces it, or restore a later backup"
+    );
+    Reason::PlanFailed { fault }
 }
 
 impl Store {

@@ -215,7 +215,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             };
         self.check_standing(grant)?;
         let ((dataset_version, mut source), selection) = (self.current(dataset)?, Some(selection));
-        self.amend_for_selection(id, (dataset, dataset_version), &mut source, grant, selection)?;
+        self.amend_for_selection(
+            (id, 1),
+            (dataset, dataset_version),
+            &mut source,
+            grant,
+            selection,
+        )?;
         let source = &source;
         let draft = Draft { request: id, dataset, version: 1, source, grant, selection, tip };
         let exact = self.unheld(draft.dataset, grant, tip, self.members(&draft)?.selected)?.len();

@@ -6,7 +6,7 @@ use medveil_cohort::{AnalysisSet, CohortError, TableView};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::needs::Needs;
-use medveil_errors::{Coded, Message, recall, term};
+use medveil_errors::{Coded, Message, ThroughSerde, phrase};
 use medveil_ledger::state::request::Ask;
 use medveil_protocol::document::{Document, DocumentKind};
 use medveil_schema::table_name;
@@ -32,8 +32,8 @@ pub enum SelectionError {
     Criteria(#[from] CohortError),
     /// Missing or contradictory settings.
     #[error("{0}")]
-    #[coded("selection.invalid", "队列筛选无效：{}", recall(_0))]
-    Invalid(&'static str),
+    #[coded("selection.invalid", "队列筛选无效：{_0}")]
+    Invalid(Message),
 }
 
 #[derive(Deserialize)]
@@ -95,7 +95,7 @@ impl Selection {
     pub fn new(document: Document) -> Result<Selection, SelectionError> {
         // Reviewers must read the same text as custodians, so a stored document is UTF-8.
         let text = str::from_utf8(document.content()).map_err(|_| {
-            SelectionError::Invalid(term("save the file as UTF-8", "请将文件保存为 UTF-8"))
+            SelectionError::Invalid(phrase!("save the file as UTF-8", "请将文件保存为 UTF-8"))
         })?;
         let definition: Definition = medveil_deid_core::input::parse_toml(text)?;
         let needs = definition.needs()?;
@@ -195,26 +195,26 @@ impl Definition {
         let mut values = views.clone().flat_map(TableView::filters).flat_map(|(_, values)| values);
         let mut formats = views.flat_map(|view| view.columns.values()).map(toml::Value::try_from);
         let problem = if self.release.is_empty() && needs.is_empty() {
-            term("`release` must name at least one table", "`release` 至少须指定一张表")
+            phrase!("`release` must name at least one table", "`release` 至少须指定一张表")
         } else if lists.any(Vec::is_empty) {
-            term(
+            phrase!(
                 "`columns` and `where` need at least one value",
                 "`columns` 和 `where` 至少需要一个取值",
             )
         } else if self.period.is_some() != parts().any(|part| part.date.is_some()) {
-            term(
+            phrase!(
                 "`period` needs a table with `date`, and `date` needs a `period`",
                 "`period` 与表的 `date` 须同时设置",
             )
         } else if self.period.as_ref().is_some_and(|period| period.to < period.from) {
-            term("the period ends before it begins", "时间段的结束早于开始")
+            phrase!("the period ends before it begins", "时间段的结束早于开始")
         } else if values.any(|value| value.ends_with('*')) {
-            term(
+            phrase!(
                 "`*` is no wildcard in `analysis-set`; use LIKE in the criterion",
                 "`analysis-set` 中的 `*` 不是通配符；请在纳排标准中使用 LIKE",
             )
         } else if formats.any(|format| format.is_ok_and(|format| format.get("unit").is_some())) {
-            term(
+            phrase!(
                 "a selection does not convert units; filter the unit's column with `where`",
                 "队列筛选不换算单位；请用 `where` 筛选单位列",
             )
@@ -245,6 +245,7 @@ fn day<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Date, D::Error> {
     };
     let date = Date::parse(&text).map(|parsed| parsed.date).filter(|date| date.to_iso() == text);
     date.ok_or_else(|| {
-        de::Error::custom(term("expected a date such as 2024-01-31", "应为 2024-01-31 格式的日期"))
+        let expected = phrase!("expected a date such as 2024-01-31", "应为 2024-01-31 格式的日期");
+        de::Error::custom(ThroughSerde::from(expected))
     })
 }

@@ -9,7 +9,6 @@ use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::needs::Precision;
 use medveil_deid_core::plan::{Knows, Plan};
-use medveil_deid_core::rules::Rules;
 use medveil_schema::{Column, ColumnRoles, KnownAs, Role};
 
 use super::definition::{Part, Selection, is_named};
@@ -45,7 +44,7 @@ pub(crate) fn check(selection: &Selection, plan: &Plan, scope: Scope<'_>) -> Res
 pub(super) fn demographics(plan: &Plan, scope: Scope<'_>) -> BTreeSet<[String; 2]> {
     let mut names = BTreeSet::new();
     for file in scope.schema.iter().filter(|file| !file.is_reference(scope.patient)) {
-        for (name, kind) in file.kinds(plan).iter() {
+        for (name, kind) in file.kinds().iter() {
             if kind.is_some_and(|kind| Knows::Demographics.of(kind))
                 && scope.covers_column(file, name)
                 && change(plan, file, name) != Some(Change::Removed)
@@ -70,7 +69,7 @@ pub(super) fn demographics(plan: &Plan, scope: Scope<'_>) -> BTreeSet<[String; 2
 
 /// What the plan's rule does to a column, if it has one.
 pub(super) fn change(plan: &Plan, file: &SchemaFile, column: &str) -> Option<Change> {
-    let rule = plan.rule_in_table(&file.path, column, kind(plan, file, column))?;
+    let rule = plan.rule_in_table(&file.path, column, kind(file, column))?;
     Some(plan.rules[rule].action.method().change)
 }
 
@@ -80,15 +79,14 @@ pub(super) fn header<'a>(file: &'a SchemaFile, name: &str) -> Result<&'a str, St
     found.next().filter(|_| found.next().is_none()).ok_or_else(|| refused(MISMATCH, name))
 }
 
-fn kind(plan: &Plan, file: &SchemaFile, column: &str) -> Option<Kind> {
-    file.kinds(plan).get(column).copied().flatten()
+fn kind(file: &SchemaFile, column: &str) -> Option<Kind> {
+    file.kinds().get(column).copied().flatten()
 }
 
 /// Whether a recipient may know a shifted date or a measure, so that it may be recoded.
-fn is_known_content(plan: &Plan, file: &SchemaFile, column: &str, knows: Knows) -> bool {
+fn is_known_content(file: &SchemaFile, column: &str, knows: Knows) -> bool {
     let knows_visit = knows != Knows::Demographics;
-    let model = file.model(plan).filter(|_| Rules::of_plan(plan).describes_variables);
-    let place = model.and_then(|model| Some((model, model.position(column)?)));
+    let place = file.model().and_then(|model| Some((model, model.position(column)?)));
     let Some((model, at)) = place.filter(|(model, at)| model.columns[*at].is_confirmed()) else {
         return knows_visit && file.completed().entry(column).is_some_and(|it| it.seems_stay);
     };
@@ -134,7 +132,7 @@ impl Guard<'_> {
             // Having a row would reveal a recoded value, unless every patient has one.
             let is_recoded = self.read(file, name, ColumnType::Text)? != Attribute::Plain;
             // Top-coding depends on a patient's other rows, which an auditor must then see.
-            let kind = kind(self.plan, file, header(file, name)?);
+            let kind = kind(file, header(file, name)?);
             if (is_recoded || matches!(kind, Some(Kind::Age | Kind::BirthDate))) && !part.required {
                 return Err(refused(COMBINED, name));
             }
@@ -173,7 +171,7 @@ impl Guard<'_> {
     /// Checks that a criterion may read a column, and tells whether the plan may recode it later.
     fn read(&self, file: &SchemaFile, name: &str, as_type: ColumnType) -> Result<Attribute, Stop> {
         let column = header(file, name)?;
-        let (kind, change) = (kind(self.plan, file, column), change(self.plan, file, column));
+        let (kind, change) = (kind(file, column), change(self.plan, file, column));
         let is_identifier = kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier)
             || change.is_some_and(Change::is_token)
             || same_header(column, file.patient_column(self.scope.patient));
@@ -187,7 +185,7 @@ impl Guard<'_> {
             return Ok(Attribute::Plain);
         };
         // A criterion would see a variable within the column before it is recoded.
-        let mut within = file.model(self.plan).into_iter().flat_map(|it| it.placed_in(column));
+        let mut within = file.model().into_iter().flat_map(|it| it.placed_in(column));
         if within.any(|(variable, _)| may_be_recoded(variable)) {
             return Err(refused(HIDDEN, name));
         }
@@ -196,11 +194,10 @@ impl Guard<'_> {
         let is_diagnosis = |kind| matches!(kind, Some(Kind::Diagnosis | Kind::DiagnosisCode));
         // A diagnosis is recoded with its code.
         let has_listed_twin = is_diagnosis(kind)
-            && (file.kinds(self.plan).iter())
-                .any(|(name, kind)| is_diagnosis(*kind) && is_listed(name));
+            && (file.kinds().iter()).any(|(name, kind)| is_diagnosis(*kind) && is_listed(name));
         let is_known = match (kind, change) {
             (Some(Kind::EventDate), Some(Change::Shifted)) | (None | Some(Kind::Measure), _) => {
-                is_known_content(self.plan, file, column, knows)
+                is_known_content(file, column, knows)
             }
             (Some(kind), _) => knows.of(kind),
         };

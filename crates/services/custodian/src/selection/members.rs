@@ -137,7 +137,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             (with_needs(self.agreed_plan(grant)?, draft.selection)?, self.scope(draft)?);
         guard::check(selection, &plan, scope)?;
         scope.check_filters(&plan)?;
-        scope.check_variables(&plan)?;
+
         let keys = self.release_keys(draft.request, draft.dataset)?;
         let purpose = Purpose {
             handover: None,

@@ -7,12 +7,11 @@ use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::needs::{Calendar, Fit, Needs, Obstacle, Precision, RECORD_FORMATS};
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::rules::Rules;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Table};
 
 use super::Selection;
-use super::refusal::{MISMATCH, NEEDS_PLAN, Stop, refused};
+use super::refusal::{MISMATCH, Stop, refused};
 use super::ways_out::WayOut;
 use crate::classes::scope::Scope;
 use crate::layout::SchemaFile;
@@ -29,9 +28,7 @@ pub(crate) fn with_needs(plan: Plan, selection: Option<&Selection>) -> Result<Pl
     let Some(needs) = selection.map(|it| &it.needs).filter(|needs| !needs.is_empty()) else {
         return Ok(plan);
     };
-    if !Rules::of_plan(&plan).keeps_values_true {
-        return Err(refused(NEEDS_PLAN, ""));
-    }
+
     let allowed = plan.calendars();
     if needs.calendar() != Calendar::Interval && promises_shift(&plan) {
         let ways = vec![WayOut::Calendar(Some(Calendar::Interval))];
@@ -56,7 +53,7 @@ pub(super) fn check(needs: &Needs, plan: &Plan, scope: Scope<'_>) -> Result<(), 
             continue;
         }
         let mut found = Vec::new();
-        for (file, model) in tables.iter().filter_map(|it| Some((it, it.model(plan)?))) {
+        for (file, model) in tables.iter().filter_map(|it| Some((it, it.model()?))) {
             let named = model.columns.iter().filter(|column| denotes(name, model, column));
             let leaving = named.filter(|column| scope.covers_column(file, &column.name));
             found.extend(leaving.map(|column| Obstacle::find(plan, model, column, need)));

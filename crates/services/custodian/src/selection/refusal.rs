@@ -66,7 +66,8 @@ pub(crate) const NEEDS: Cause = (
         "方案无法按申请所需的精度提供某个变量",
     ),
 );
-pub(super) const NEEDS_PLAN: Cause = (
+/// Only the audit logs of Medveil 0.4 have this one.
+const NEEDS_PLAN: Cause = (
     "custodian.selection_plan",
     Text::new(
         "the contract's plan is too old for a list of precisions; select columns instead",

@@ -67,7 +67,7 @@ impl<'a> View<'a> {
         as_type: ColumnType,
     ) -> SourceColumn<'c> {
         let source = SourceColumn::new(cells);
-        match (self.file.model(self.plan), header(self.file, name)) {
+        match (self.file.model(), header(self.file, name)) {
             (Some(model), Ok(header))
                 if as_type == ColumnType::Date
                     && change(self.plan, self.file, header) != Some(Change::Coarser) =>
@@ -99,7 +99,7 @@ fn apply_rules(
     let settled = Settled {
         format: Some(layout.format()),
         hints: layout.hints(),
-        kinds: input.file.kinds(&plan),
+        kinds: input.file.kinds(),
         patient: None,
         positions: positions(layout, numbers.into()),
     };

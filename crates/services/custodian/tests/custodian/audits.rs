@@ -244,8 +244,8 @@ fn another_plan_than_the_contract_s_is_caught() {
     }
 }
 
-#[test]
-fn patients_who_did_not_consent_are_found_in_a_release() {
+/// A release with ten patients who have not consented. It names `engine`, or else the true one.
+pub fn without_consents(engine: Option<&'static str>) -> (World, RequestId) {
     let mut world = World::new(40).consenting(1..=30);
     let mut keeper = world.keeper();
     (31..=40).for_each(|number| world.enrol(&mut keeper, number));
@@ -270,15 +270,23 @@ fn patients_who_did_not_consent_are_found_in_a_release() {
     };
     // By the ledger's count there cannot be more patients than consents. So the custodian leaves
     // out ten others who did consent.
-    let forge = |action| match action {
+    let forge = move |action| match action {
         Action::ReleasePost(mut post) => {
             post.figures.patients = 30;
+            post.figures.engine =
+                engine.map_or(post.figures.engine, |name| Slug::new(name).unwrap());
             post.into()
         }
         other => other,
     };
     let book = Book { lie: Some(Rc::new(lie)), forge: Some(Rc::new(forge)), ..world.book.clone() };
     world.keeper_with(Hook::default(), book).turn().unwrap();
+    (world, request)
+}
+
+#[test]
+fn patients_who_did_not_consent_are_found_in_a_release() {
+    let (world, request) = without_consents(None);
     let found = caught(&world, request, 60, Verdict::NoConsent, Fault::Consent);
     assert!(found.findings.iter().all(|finding| finding.row.unwrap() >= 60));
 }
@@ -411,39 +419,6 @@ fn a_number_that_cannot_be_is_a_finding_and_stops_no_auditor() {
     let book = Book { forge: Some(Rc::new(forge)), ..world.book.clone() };
     world.keeper_with(Hook::default(), book).turn().unwrap();
     caught(&world, request, 20, Verdict::DroppedRows, Fault::Suppressed);
-}
-
-/// Audits a release that names an older engine and claims `suppressed` records. There are none.
-fn audit_of_older_release(suppressed: u64) -> Result<Verdict, AuditError> {
-    let world = World::new(40).consenting(1..=40);
-    let request = world.granted();
-    let old = move |action| match action {
-        Action::ReleasePost(mut post) => {
-            post.figures.engine = Slug::new("medveil-0-1-0").unwrap();
-            post.figures.suppressed = suppressed;
-            post.into()
-        }
-        other => other,
-    };
-    let book = Book { forge: Some(Rc::new(old)), ..world.book.clone() };
-    world.keeper_with(Hook::default(), book).turn().unwrap();
-    let id = challenge(&world, request, 20);
-    world.keeper().turn().unwrap();
-    let judged = judge(&world.book, id, &sealed(&world, id), &secret(), world.home.path());
-    judged.map(|judgement| judgement.verdict)
-}
-
-#[test]
-fn a_release_of_an_older_version_passes_if_it_is_reproduced() {
-    assert_eq!(audit_of_older_release(0).unwrap(), Verdict::Passed);
-}
-
-#[test]
-fn a_release_of_an_older_version_is_not_convicted_by_newer_rules() {
-    let Err(AuditError::OtherRules { engine }) = audit_of_older_release(u64::MAX) else {
-        panic!("no verdict is this version's to give")
-    };
-    assert_eq!(engine.as_str(), "medveil-0-1-0");
 }
 
 #[test]

@@ -135,6 +135,16 @@ pub fn cheated(
     name: &'static str,
     cheat: impl Fn(&mut Output, &mut serde_json::Value) + 'static,
 ) -> (World, RequestId) {
+    cheated_as(None, world, name, cheat)
+}
+
+/// The same, but the release names another engine, if one is given.
+pub fn cheated_as(
+    engine: Option<&'static str>,
+    world: World,
+    name: &'static str,
+    cheat: impl Fn(&mut Output, &mut serde_json::Value) + 'static,
+) -> (World, RequestId) {
     let request = world.granted();
     let folder = world.release_folder(request, 1);
     let posted: Rc<RefCell<Option<(Digest, u64)>>> = Rc::default();
@@ -154,6 +164,8 @@ pub fn cheated(
         Action::ReleasePost(mut post) => {
             let (root, records) = posted.borrow().unwrap();
             (post.figures.root, post.figures.records) = (root, records);
+            post.figures.engine =
+                engine.map_or(post.figures.engine, |name| Slug::new(name).unwrap());
             post.into()
         }
         other => other,

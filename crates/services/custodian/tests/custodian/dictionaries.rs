@@ -222,14 +222,6 @@ fn a_grant_covers_the_same_columns_under_any_names() {
 }
 
 #[test]
-fn a_contract_under_rules_5_goes_on_with_a_new_dictionary_of_plain_items() {
-    assert!(NAMED.dictionary.tables()[1].placed().next().is_some());
-    let world = NAMED.hospital_under(&PLAN.replace("rules = 6", "rules = 5"));
-    let expected = released(&NAMED.hospital(), &NAMED, &[Observations]);
-    assert_eq!(released(&world, &NAMED, &[Observations]), expected);
-}
-
-#[test]
 fn a_refusal_under_another_number_finds_its_patient_under_any_names() {
     let tables = under_any_names(|export| {
         let world = export.hospital();

@@ -25,7 +25,7 @@ use crate::restores::lose_folder;
 use crate::scene::{DAY_MS, set};
 use crate::world::*;
 
-fn turns(world: &World) {
+pub fn turns(world: &World) {
     let mut keeper = world.keeper();
     for _ in 0..2 {
         keeper.turn().unwrap();
@@ -43,12 +43,12 @@ fn cause(world: &World, request: RequestId) -> Option<DestructionCause> {
     world.chain().latest::<Destruction>(&object).map(|order| order.value.cause)
 }
 
-fn list(world: &World, request: RequestId) -> Option<BTreeSet<String>> {
+pub fn list(world: &World, request: RequestId) -> Option<BTreeSet<String>> {
     let version = world.posted(request).unwrap().version;
     deletion_list(&world.settings().folder, world.release_id(request), version).unwrap()
 }
 
-fn pseudonyms(world: &World, request: RequestId, version: u64) -> BTreeSet<String> {
+pub fn pseudonyms(world: &World, request: RequestId, version: u64) -> BTreeSet<String> {
     world.released(request, version).into_iter().map(|mut row| row.remove(0)).collect()
 }
 
@@ -68,7 +68,7 @@ fn access(world: &World, request: RequestId) {
 }
 
 /// Packs the custodian's folder, and returns what puts it back.
-fn backup(world: &World) -> impl FnOnce(&World) + use<> {
+pub fn backup(world: &World) -> impl FnOnce(&World) + use<> {
     let file = world.home.path().join("backup.tar");
     bundle::pack(&world.settings().folder, &file).unwrap();
     move |world| {

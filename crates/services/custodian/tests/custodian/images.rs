@@ -94,7 +94,7 @@ fn images_of_those_who_consent_are_released_kept_and_audited() {
     let weights: BTreeSet<_> = before.iter().map(|image| value(image, 0x0010_1030)).collect();
     assert!(pseudonyms.len() == 25 && weights.len() > 10);
     let kept = world.safe.kept.borrow().values().next().unwrap().clone();
-    assert_eq!(kept.len(), 45 + 3, "with the receipt and two reports");
+    assert_eq!(kept.len(), 45 + 4, "with the receipt, two reports and the data dictionary");
     let names_nobody = |bytes: &[u8]| !holds(bytes, "Brook");
     assert!(kept.iter().all(|(name, bytes)| names_nobody(name.as_bytes()) && names_nobody(bytes)));
     let private = world.release_folder(request, 1).with_file_name("1.private.json");

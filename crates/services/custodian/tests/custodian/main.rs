@@ -59,6 +59,7 @@ mod sources;
 mod strength;
 mod temporary_refusals;
 mod traces;
+mod upgrades;
 mod variables;
 mod world;
 

@@ -104,7 +104,7 @@ fn messages_of_several_patients_and_batches_that_are_not_whole_are_not_registere
 #[test]
 fn messages_with_a_raw_name_or_other_noise_are_caught() {
     for (from, to, verdict, place) in [
-        ("|||||F", "||王某|||F", Verdict::UnmaskedField, "PID-5.1"),
+        (r#"||""|||F"#, "||王某|||F", Verdict::UnmaskedField, "PID-5.1"),
         ("\rMSH", "1\rMSH", Verdict::ForeignNoise, "OBX-5.1"),
     ] {
         let (world, request) = edited(feed(batch(20), "").consenting(1..=20), move |release, _| {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use medveil_custodian::bundle;
 use medveil_deid_core::plan::builtin;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_ledger::action::DatasetRegister;
@@ -13,6 +14,7 @@ use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{Digest, RequestId, Slug};
 use medveil_run::fingerprint;
 use medveil_table::{Hints, Job};
+use serde_json::Value;
 
 use crate::challenge::audited;
 use crate::common::key;
@@ -20,10 +22,10 @@ use crate::images::passes;
 use crate::world::*;
 
 const CURRENT: &str = "hipaa-limited-data-set";
-const EARLIER: &str = "hipaa-limited-data-set@2";
 
 /// Two visits of each of 40 patients, of whom 30 consent. No header tells what `qrs` and `arm` are.
-fn study(plan: &str) -> World {
+/// `plan` is a text, or the name of a built-in plan.
+pub fn study(plan: &str) -> World {
     let mut visits = "patient_id,visit_id,visit_date,followup_date,qrs,arm\n".to_owned();
     let mut scores = "patient_id,visit_id,kps\n".to_owned();
     for row in 0..80_u8 {
@@ -34,10 +36,16 @@ fn study(plan: &str) -> World {
         scores += &format!("{who},{visit},{}\n", row % 10 * 10);
     }
     let files = [("visits.csv".to_owned(), visits), ("scores.csv".to_owned(), scores)];
-    World::new(1).holding(files, builtin::text(plan).unwrap()).consenting(1..=30)
+    World::new(1).holding(files, builtin::text(plan).unwrap_or(plan)).consenting(1..=30)
 }
 
-fn release(world: &World) -> RequestId {
+/// A built-in plan with a limit on the risk, which holds only while the date shifts are secret.
+pub fn secret_shifts(name: &str) -> String {
+    let knows = "knows = \"one-visit\"";
+    builtin::text(name).unwrap().replacen(knows, &format!("{knows}\nmax-risk = 1.0"), 1)
+}
+
+pub fn release(world: &World) -> RequestId {
     world.keeper().turn().unwrap();
     let request = crate::classes::request(world, DataClass::ALL, ConsentMode::Required);
     let turn = world.keeper().turn().unwrap();
@@ -53,11 +61,18 @@ fn values(world: &World, request: RequestId, file: &str, name: &str) -> BTreeSet
     cells.filter(|cell| !cell.is_empty()).map(str::to_owned).collect()
 }
 
-/// Chooses between a schema without models and one with them.
-type Choice = fn(String, String) -> String;
+/// Changes the files of a schema.
+pub type Edit = fn(&mut Vec<Value>);
 
-/// Registers the source without the custodian.
-pub fn register(world: &World, choose: Choice) {
+/// As Medveil 0.2 wrote them.
+pub const WITHOUT_MODELS: Edit = |files| {
+    for file in files {
+        file.as_object_mut().unwrap().remove("model");
+    }
+};
+
+/// Registers the source without the custodian, as the command does. Returns the schema too.
+pub fn register(world: &World, edit: Option<Edit>) -> (Fingerprint, String) {
     let study = Study::new(&MasterKey::from_bytes([5; 32]), LABEL, Suite::International, None);
     let job = Job {
         threads: std::num::NonZeroUsize::MIN,
@@ -69,15 +84,35 @@ pub fn register(world: &World, choose: Choice) {
     };
     let inputs = [world.home.path().join("data")];
     let found = fingerprint(&inputs, &study, &job).unwrap();
-    let schema = choose(found.schema(), found.schema_with_models(&inputs, None, &job).unwrap());
+    let mut schema = found.schema(&inputs, None, &job).unwrap();
+    if let Some(edit) = edit {
+        let mut files = serde_json::from_str(&schema).unwrap();
+        edit(&mut files);
+        schema = Value::from(files).to_string();
+    }
     let fingerprint = Fingerprint {
         root: Digest(found.root),
         count: found.records,
         schema: Digest::of("medveil/schema/1", &[schema.as_bytes()]),
         ..crate::scene::fingerprint(1)
     };
-    let action = DatasetRegister { label: Slug::new(LABEL).unwrap(), version: 1, fingerprint };
+    let label = Slug::new(LABEL).unwrap();
+    let action = DatasetRegister { label, version: 1, fingerprint: fingerprint.clone() };
     world.chain().apply_action(&key(HOSPITAL), action);
+    (fingerprint, schema)
+}
+
+/// Leaves the ledger and the folder as a custodian does that has inferred another schema.
+pub fn register_and_store(world: &World, edit: Edit) {
+    let (fingerprint, schema) = register(world, Some(edit));
+    let (archive, sources) =
+        (world.home.path().join("data.tar"), world.settings().folder.join("sources"));
+    let keeper = world.keeper();
+    fs::create_dir_all(sources.join(LABEL)).unwrap();
+    bundle::pack(&world.home.path().join("data"), &archive).unwrap();
+    bundle::unpack(&archive, &sources.join(LABEL).join("1")).unwrap();
+    let fingerprint = serde_json::to_string(&fingerprint).unwrap();
+    keeper.store().add_version(Slug::new(LABEL).unwrap(), 1, &fingerprint, &schema).unwrap();
 }
 
 #[test]
@@ -96,7 +131,7 @@ fn a_release_keeps_unknown_codes_and_measurements_and_passes_its_audit() {
 
 #[test]
 fn a_common_date_is_removed_and_an_audit_of_few_records_agrees() {
-    let world = study("hipaa-limited-data-set@4");
+    let world = study(&secret_shifts(CURRENT));
     let request = release(&world);
     let rows = world.released(request, 1);
     let followed: Vec<_> = rows.iter().filter(|row| !row[3].is_empty()).collect();
@@ -146,35 +181,15 @@ fn an_altered_measurement_fails_the_audit() {
 }
 
 #[test]
-fn an_earlier_plan_gives_the_same_release_with_and_without_models() {
-    let released = |choose: Choice| {
-        let world = study(EARLIER);
-        register(&world, choose);
-        let request = release(&world);
-        passes(&world, request, 20);
-        world.released(request, 1)
-    };
-    assert_eq!(released(|plain, _| plain), released(|_, modelled| modelled));
-}
-
-#[test]
 fn unknown_columns_are_kept_only_if_the_registration_has_models() {
-    let kept = |choose: Choice| {
+    let kept = |edit: Edit| {
         let world = study(CURRENT);
-        register(&world, choose);
+        register_and_store(&world, edit);
         let request = release(&world);
         passes(&world, request, 20);
         values(&world, request, "visits.csv", "arm").len()
     };
-    assert_eq!((kept(|plain, _| plain), kept(|_, modelled| modelled)), (0, 3));
-}
-
-#[test]
-fn a_registration_whose_schema_cannot_be_opened_is_not_adopted() {
-    let world = study(CURRENT);
-    register(&world, |_, _| "[]".to_owned());
-    let faulty = world.keeper().turn().unwrap().faulty;
-    assert_eq!(faulty, [(world.dataset, "custodian.source".to_owned())]);
+    assert_eq!((kept(WITHOUT_MODELS), kept(|_| ())), (0, 3));
 }
 
 /// Patients of 56 to 89 years. `x7` repeats the age, and those over 77 are seen again at over 90.
@@ -217,16 +232,4 @@ fn the_steward_s_answers_reach_a_release() {
     assert_eq!(values(&world, request, "people.csv", "x7").len(), 12);
     assert_eq!(values(&world, request, "people.csv", "qrs").len(), 0);
     passes(&world, request, 20);
-}
-
-/// Auditors of Medveil 0.3 refuse a model with a key that they do not know.
-#[test]
-fn a_registration_keeps_newer_entries_out_of_the_model_of_earlier_versions() {
-    let world = cohort_with_a_copied_age();
-    register(&world, |_, modelled| {
-        let files: serde_json::Value = serde_json::from_str(&modelled).unwrap();
-        assert_eq!(files[0]["model-4"]["columns"][2]["at"], "enrol_date");
-        assert_eq!(files[0]["model"]["columns"][2].get("at"), None);
-        modelled
-    });
 }

@@ -113,9 +113,6 @@ fn the_contracts_plan_caps_the_needs_and_a_count_names_the_variable() {
     assert_refused(&world, "variables.height = 'exact'", "selection_mismatch");
     let answer = count(&world, "variables.age = '5 years'");
     assert!(matches!(answer, Feasibility::Refused(_, Some(name)) if name == "age"));
-
-    let older = hospital(&PLAN.replace("rules = 6", "rules = 5"));
-    assert_refused(&older, "variables.sex = 'exact'", "selection_plan");
 }
 
 #[test]

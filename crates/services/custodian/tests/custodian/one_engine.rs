@@ -99,14 +99,6 @@ fn a_row_of_a_visit_without_consent_fails_the_audit() {
 }
 
 #[test]
-fn an_earlier_plan_does_not_release_rows_that_name_only_a_visit() {
-    let world = hospital("hipaa-limited-data-set@3");
-    world.keeper().turn().unwrap();
-    let request = crate::classes::request(&world, DataClass::ALL, ConsentMode::Required);
-    assert_eq!(crate::refusals::refused(&world, request), "custodian.source");
-}
-
-#[test]
 fn an_identifier_of_another_record_is_removed_and_the_audit_agrees() {
     let world = hospital(PLAN);
     confirm(

@@ -63,7 +63,7 @@ fn an_added_partition_keeps_the_noise_of_the_others_and_a_removed_one_makes_a_ve
 #[test]
 fn partitions_that_were_registered_as_files_are_joined_in_a_new_version() {
     let world = partitioned("parquet");
-    crate::models::register(&world, |plain, _| plain);
+    crate::models::register_and_store(&world, crate::models::WITHOUT_MODELS);
     release(&world, "visits.parquet");
     assert_eq!(registered(&world), (2, 78));
     write(&world, 1, "parquet");

@@ -37,7 +37,10 @@ fn only_records_of_consenting_patients_are_released_and_the_figures_say_so() {
     let object = figures.custody.unwrap();
     let kept = world.safe.kept.borrow();
     let files: Vec<&String> = kept[&(object, 1)].keys().collect();
-    assert_eq!(files, ["receipt.json", "report.html", "report.json", "visits.csv"]);
+    assert_eq!(
+        files,
+        ["data-dictionary.md", "receipt.json", "report.html", "report.json", "visits.csv"]
+    );
     assert!(
         kept[&(object, 1)].values().all(|bytes| !String::from_utf8_lossy(bytes).contains("王某"))
     );

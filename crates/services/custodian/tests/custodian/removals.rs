@@ -4,12 +4,13 @@ use std::fs;
 
 use medveil_custodian::bundle;
 use medveil_deid_core::code::calendar::Date;
-use medveil_deid_core::plan::builtin;
+
 use medveil_ledger::RequestId;
 use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::DataClass;
 
 use crate::images::passes;
+use crate::models::secret_shifts;
 use crate::projects::order;
 use crate::restores::lose_folder;
 use crate::world::*;
@@ -38,7 +39,7 @@ fn durations(open: u32) -> String {
 }
 
 fn hospital(table: String) -> World {
-    let plan = builtin::text("hipaa-limited-data-set@4").unwrap();
+    let plan = &secret_shifts("hipaa-limited-data-set");
     let files = [("visits.csv".to_owned(), table)];
     let world = World::new(1).holding(files, plan).consenting(1..=PATIENTS);
     world.chain().adopt_newest_rules();

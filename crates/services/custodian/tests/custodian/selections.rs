@@ -56,6 +56,8 @@ fn hospital_under(plan: &str) -> World {
         let (year, day) = (if n <= 30 { 1950 } else { 1980 }, n % 28 + 1);
         patients += &format!("{id},{sex},{year}-06-{day:02},teacher,Han\n");
         let code = if n % 3 == 0 { "E11.9" } else { "J45.9" };
+        // The check would take a visit on the day of the birth for derived from it.
+        let day = u32::from(n).pow(2) % 23 + 1;
         for (year, code) in [(2010, code), (2020, code), (2021, "I10")] {
             visits += &format!("{id},{year}-05-{day:02},{code},{n},{sex}\n");
         }
@@ -275,7 +277,8 @@ fn a_recoded_column_needs_a_criterion_of_its_own() {
 
 #[test]
 fn a_column_is_needed_only_if_it_is_selected() {
-    let world = hospital(&RECODING.replace(" }", ", need = ['sex', 'birth_date'] }"));
+    let world =
+        hospital(&RECODING.replace(" }", ", max-risk = 0.2, need = ['sex', 'birth_date'] }"));
     let request = submit(&world, DIABETES);
     assert_eq!(outcome(&world, request).unwrap().len(), 20);
     assert_eq!(audited(&world, request, 20).findings, []);

@@ -6,16 +6,13 @@ use medveil_custodian::source_check::check_numbers;
 use medveil_deid_core::plan::builtin;
 use medveil_facts::{Day, Record};
 use medveil_jobs::{Query, SCHEMA_FILE};
-use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::DataClass::{self, *};
 use medveil_schema::Schema;
 use serde_json::json;
 
 use crate::challenge::audited;
 use crate::cheat::cheated;
-use crate::classes::request;
 use crate::dictionaries::{Export, PLAN, file, job, listed_classes, released};
-use crate::refusals::refused;
 
 const PATIENT: &str = "name = 'patient_id', type = 'code', kind = 'patient-id', key = 'patient'";
 
@@ -188,14 +185,6 @@ fn a_credential_takes_the_decimal_mark_from_the_dictionary_unless_the_export_con
         let expected = expected.and_then(|it| Record::result("mass", "g", it, Day::UNKNOWN));
         assert!(signed(&export, "mass") == Vec::from_iter(expected), "{mark} {others}");
     }
-}
-
-#[test]
-fn a_plan_from_before_variables_is_refused() {
-    let world = long("").hospital_under(&PLAN.replace("rules = 6", "rules = 5"));
-    world.keeper().turn().unwrap();
-    let request = request(&world, DataClass::ALL, ConsentMode::OptOut);
-    assert_eq!(refused(&world, request), "custodian.plan_refused");
 }
 
 #[test]
