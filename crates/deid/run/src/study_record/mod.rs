@@ -18,7 +18,7 @@
 //! | `matching` | finds a release's tables and keys in the record |
 //! | `schema`, `digits` | applies the record to a new schema; leading zeros |
 //! | `common_days` | the days that must not be shifted, however few patients have them |
-//! | `migration`, `plain_keys`, `unrecorded_labels` | continue the studies of earlier programs |
+//! | `migration`, `plain_keys`, `last_release` | continue the studies of earlier programs |
 //! | `differences` | says where a release does not join the earlier ones |
 
 mod choices;
@@ -28,6 +28,7 @@ mod differences;
 mod digits;
 mod file;
 mod history;
+mod last_release;
 mod loading;
 mod matching;
 mod migration;
@@ -41,7 +42,6 @@ mod renamed;
 mod schema;
 mod staging;
 mod terms;
-mod unrecorded_labels;
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -84,7 +84,7 @@ pub(crate) struct StudyRecord {
     /// About the stored record, if it is unusable.
     warning: Option<Message>,
     followed: Mutex<FollowedChoices>,
-    /// The release whose labels the run adopts, although `--earlier` does not name it.
+    /// The release whose patients and labels the run adopts, although `--earlier` does not name it.
     adopted: Option<PathBuf>,
     start: StartingState,
     /// Held from the last look at the stored record until the release is recorded.

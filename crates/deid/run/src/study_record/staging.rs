@@ -10,7 +10,7 @@ use medveil_errors::message;
 use super::file::{Busy, hex};
 use super::history::StoredDelivery;
 use super::register::StartingState;
-use super::{StudyRecord, commit, renamed, terms, unrecorded_labels};
+use super::{StudyRecord, commit, last_release, renamed, terms};
 use crate::error::DatasetError;
 use crate::request::{Request, RunOutcome};
 use crate::source::Sources;
@@ -30,8 +30,7 @@ impl StudyRecord {
         stage: &Stage,
         job: &Job<'_>,
     ) -> Result<RunOutcome, DatasetError> {
-        self.adopted =
-            unrecorded_labels::last_release(&self.record, request, stage.destination(), job)?;
+        self.adopted = last_release::find(&self.record, request, stage.destination(), job)?;
 
         // A cluster has already written its parts in their place.
         let is_kept =

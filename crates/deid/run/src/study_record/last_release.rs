@@ -1,7 +1,7 @@
-//! Finds the labels of a study whose record holds none, because its releases were recoded afresh.
+//! Finds the last release of a study whose record has no register.
 //!
-//! Only the last release itself shows what its recipient has. The next delivery adopts these
-//! labels, and the record keeps them from then on.
+//! Only that release shows which patients and labels its recipient has. The next delivery adopts
+//! them, and the record keeps them from then on.
 
 use std::path::{Path, PathBuf};
 
@@ -18,18 +18,16 @@ use crate::succession::earlier::read_receipt;
 use crate::succession::{is_named, stop};
 use crate::verify::verify;
 
-/// The folder of the study's last release, if the run needs its labels and it lies beside `out`.
-pub(super) fn last_release(
+/// The folder of the study's last release, if the record lacks it and it lies beside `out`.
+pub(super) fn find(
     record: &StoredRecord,
     request: &Request<'_>,
     out: &Path,
     job: &Job<'_>,
 ) -> Result<Option<PathBuf>, DatasetError> {
     let entries = &record.history.entries;
-    let lacks_labels = LocalRecoding::frozen_class_size(request.plan).is_some()
-        && record.plans.iter().any(|plan| plan.name == request.plan.head.name)
-        && entries.iter().all(|entry| entry.register.is_none());
-    if !lacks_labels || !is_named(request) || !request.earlier.is_empty() {
+    let lacks_register = entries.iter().all(|entry| entry.register.is_none());
+    if !lacks_register || !is_named(request) || !request.earlier.is_empty() {
         return Ok(None);
     }
 
@@ -39,7 +37,10 @@ pub(super) fn last_release(
     let found = last.and_then(|last| {
         neighbours(out).find(|folder| is_intact_release(folder, last, request, job))
     });
-    if found.is_some() || !entries.is_empty() {
+    let needs_labels = LocalRecoding::frozen_class_size(request.plan).is_some()
+        && record.plans.iter().any(|plan| plan.name == request.plan.head.name);
+    // The programs that kept a history have warned of changing labels, and the next run does too.
+    if found.is_some() || !needs_labels || !entries.is_empty() {
         return Ok(found);
     }
     let reason = message!(
