@@ -3,6 +3,7 @@
 import html
 import json
 import os
+import shutil
 import signal
 import subprocess
 import threading
@@ -42,7 +43,8 @@ def test_the_command_makes_the_same_release(visits, plan, key, tmp_path):
     command = [os.environ["MEDVEIL"], "deid", tmp_path / "table.parquet", "--key", key]
     more = ["--plan", tmp_path / "plan.toml", "--study", "s", "--out", tmp_path / "by-command"]
     subprocess.run([*command, *more], check=True)
-    release = plan.apply(visits, key=key, study="s")
+    # A copy of the key has no record of the study, so this is a first delivery too.
+    release = plan.apply(visits, key=shutil.copy(key, tmp_path / "copy.key"), study="s")
     assert pyarrow.parquet.read_table(tmp_path / "by-command/table.parquet") == release.table
     receipt = json.loads((tmp_path / "by-command/receipt.json").read_text())
     ours = release.receipt

@@ -50,7 +50,7 @@ def test_the_questions_of_a_later_release_are_answered_with_its_key(key, tmp_pat
         pyarrow.table(columns | more).to_pandas().to_csv(tmp_path / name / "t.csv", index=False)
         return tmp_path / name / "t.csv"
 
-    plan, study = medveil.Plan("hipaa-limited-data-set"), {"key": key, "study": "heart"}
+    plan, study = medveil.Plan("gbt-37964-enclave"), {"key": key, "study": "heart"}
     plan.apply(export("first", 15), **study)
     later = export("later", 2, pulse=[60 + n * n % 23 for n in range(20)])
     assert not plan.review(later).questions

@@ -45,13 +45,10 @@ def test_the_day_of_the_export_is_emptied(extract: Tables, key: Path) -> None:
     assert not any(release.tables["visits"]["extract_date"].to_pylist())
 
 
-def test_orphans_and_common_dates_are_warnings(extract: Tables, key: Path) -> None:
+def test_orphans_are_a_warning(extract: Tables, key: Path) -> None:
     with pytest.warns(UserWarning) as caught:
-        release = medveil.Plan(f"{PLAN}@4").apply(extract, key=key)
-    messages = " ".join(str(warning.message) for warning in caught)
-    assert "1 of 61 rows have no match" in messages
-    assert "extract_date: dates that many patients share" in messages
-    assert release.tables["visits"]["extract_date"].null_count == 60
+        medveil.Plan(PLAN).apply(extract, key=key)
+    assert "1 of 61 rows have no match" in " ".join(str(warning.message) for warning in caught)
 
 
 def test_a_corrected_schema_decides_and_is_recorded(

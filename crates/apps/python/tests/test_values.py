@@ -133,3 +133,13 @@ def test_receipts_that_bind_stored_types_still_verify(way, tmp_path):
     if way == "frame":
         raw = parquet.read_table(raw / "part-0.parquet", columns=["patient_id", "glucose"])
     assert medveil.verify(old / way, raw=raw, key=key)
+
+
+def test_a_release_of_another_engine_names_the_program_that_can_repeat_it(tmp_path):
+    old, key = Path(__file__).parents[3] / "deid/run/tests/release-0.1.0", tmp_path / "old.key"
+    key.touch(0o600)
+    key.write_text(f"medveil-key-v1\n{'05' * 32}\n")
+    assert medveil.verify(old / "release")
+    checks = medveil.verify(old / "release", raw=old / "raw", key=key)
+    assert (checks.holds, checks.repeated_by) == (None, "medveil 0.1.0")
+    assert not checks and "verify the release with medveil 0.1.0" in repr(checks)

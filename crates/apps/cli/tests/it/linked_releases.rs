@@ -10,6 +10,9 @@ use serde_json::{Value, json};
 use super::audits::{RELEASES, RESEARCHER, Trial};
 use super::network::{Network, wait_for};
 
+/// The export of each member.
+const EXPORTS: [&str; 2] = ["east.csv", "west.csv"];
+
 const STUDY: &str = "hospital-1/diabetes";
 
 const PLAN: &str = r#"
@@ -40,14 +43,14 @@ fn start() -> Trial {
     let all = home.text("all/patients.csv");
     let (header, rows) = all.split_once('\n').unwrap();
     let rows: Vec<&str> = rows.lines().collect();
-    home.write("0.csv", format!("{header}\n{}\n", rows[..40].join("\n")));
-    home.write("1.csv", format!("{header}\nB{}\n", rows[20..].join("\nB")));
+    home.write("east.csv", format!("{header}\n{}\n", rows[..40].join("\n")));
+    home.write("west.csv", format!("{header}\nB{}\n", rows[20..].join("\nB")));
     home.write("plan.toml", PLAN);
     home.write("approval.txt", "approved by the ethics committee");
     for member in 0..2 {
         let folder = network.folder(member);
         for (from, to) in
-            [(&*format!("{member}.csv"), "extract/patients.csv"), ("plan.toml", "plans/plan.toml")]
+            [(EXPORTS[member], "extract/patients.csv"), ("plan.toml", "plans/plan.toml")]
         {
             std::fs::create_dir_all(folder.join(to).parent().unwrap()).unwrap();
             std::fs::copy(home.path(from), folder.join(to)).unwrap();
@@ -118,16 +121,17 @@ fn custodians_and_deid_give_a_patient_the_same_pseudonym_and_the_auditor_checks_
 
     // The steward's own run has another key. It asks the members once, and then needs no node.
     home.write_key("own.key");
-    let deid =
-        format!("deid 1.csv --plan plan.toml --key own.key --study {STUDY} --out own --overwrite");
+    let deid = format!(
+        "deid west.csv --plan plan.toml --key own.key --study {STUDY} --out own --overwrite"
+    );
     let alone = home.run(&words(&deid));
     assert!(alone.code == Some(2) && alone.stderr.contains("--account"), "{}", alone.all());
     assert!(!home.path("own").exists());
     let genesis = format!("{}/genesis.toml", trial.network.dir(1));
     assert_eq!(ok(1, &format!("{deid} --genesis {genesis}"))["linkage"]["unidentified"], 0);
     home.ok(&words(&deid));
-    assert_eq!(pseudonyms("own/1.csv"), pseudonyms("release-1/patients.csv"));
-    home.ok(&["verify", "own/receipt.json", "--raw", "1.csv", "--key", "own.key"]);
+    assert_eq!(pseudonyms("own/west.csv"), pseudonyms("release-1/patients.csv"));
+    home.ok(&["verify", "own/receipt.json", "--raw", "west.csv", "--key", "own.key"]);
     let spent = ok(1, &format!("study show {STUDY}"))["spent"].take();
     assert_eq!(spent, json!({ "hospital-1": 40, "hospital-2": 80 }));
 
@@ -137,7 +141,7 @@ fn custodians_and_deid_give_a_patient_the_same_pseudonym_and_the_auditor_checks_
 fn one_command_attests_the_fetched_deletions_of_all_hospitals(trial: &Trial, request: &str) {
     let ok = |member, line: &str| trial.ok(member, &words(line));
     for (member, row) in [(0, 0), (1, 39)] {
-        let record = &trial.network.home.column(&format!("{member}.csv"), "patient_id")[row];
+        let record = &trial.network.home.column(EXPORTS[member], "patient_id")[row];
         let form = format!("--form v1 --form-of approval.txt --dir {}", trial.network.dir(member));
         ok(member, &format!("consent record objection --record {record} {form}"));
     }

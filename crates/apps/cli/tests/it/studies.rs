@@ -16,6 +16,9 @@ use super::Said;
 use super::custody::done;
 use super::network::{Network, wait_for};
 
+/// The export of each member.
+const EXPORTS: [&str; 2] = ["east.csv", "west.csv"];
+
 const STUDY: &str = "hospital-1/diabetes";
 
 const PLAN: &str = r#"
@@ -169,8 +172,8 @@ fn hospitals_release_the_same_pseudonyms_within_their_quotas_and_add_encrypted_c
     let (header, rows) = all.split_once('\n').unwrap();
     let rows: Vec<&str> = rows.lines().collect();
     // Twenty patients are in both hospitals, and the second has its own numbers for them.
-    home.write("0.csv", format!("{header}\n{}\n", rows[..40].join("\n")));
-    home.write("1.csv", format!("{header}\nB{}\n", rows[20..].join("\nB")));
+    home.write("east.csv", format!("{header}\n{}\n", rows[..40].join("\n")));
+    home.write("west.csv", format!("{header}\nB{}\n", rows[20..].join("\nB")));
     home.write("plan.toml", PLAN);
     for key in ["0.key", "1.key"] {
         home.write_key(key);
@@ -180,7 +183,7 @@ fn hospitals_release_the_same_pseudonyms_within_their_quotas_and_add_encrypted_c
     let id: Digest = done(run(&network, 0, propose))["study"].as_str().unwrap().parse().unwrap();
     let approve = format!("study approve {STUDY} --revision 1");
     done(run(&network, 0, &approve));
-    assert!(make(&network, 0, "0.csv").stderr.contains("study.not_granted"));
+    assert!(make(&network, 0, "east.csv").stderr.contains("study.not_granted"));
     done(run(&network, 1, &approve));
     let show = |network: &Network| done(run(network, 0, &format!("study show {STUDY}")));
     let key_of = |network: &Network, ceremony: u64| -> Value {
@@ -190,10 +193,10 @@ fn hospitals_release_the_same_pseudonyms_within_their_quotas_and_add_encrypted_c
     };
     let key = key_of(&network, 1);
     assert_eq!(status_of_an_understated_batch(&network, id), 403);
-    let first = done(make(&network, 0, "0.csv"));
+    let first = done(make(&network, 0, "east.csv"));
     assert_eq!((&first["patients"], &first["faults"]), (&json!(40), &json!([])));
     assert_eq!(first["charged"], first["evaluations"]);
-    assert_eq!(done(make(&network, 0, "0.csv"))["charged"], 0);
+    assert_eq!(done(make(&network, 0, "east.csv"))["charged"], 0);
     let beyond = make(&network, 0, "all/patients.csv");
     assert!(beyond.code == Some(1) && beyond.stderr.contains("study.quota"), "{}", beyond.all());
     assert_eq!(show(&network)["spent"]["hospital-1"], first["charged"].as_u64().unwrap() + 1);
@@ -207,17 +210,18 @@ fn hospitals_release_the_same_pseudonyms_within_their_quotas_and_add_encrypted_c
         (!secrets(&network, 3).contains(&format!("study-{id}-1"))).then_some(())
     });
     network.kill(3);
-    let second = done(make(&network, 1, "1.csv"));
+    let second = done(make(&network, 1, "west.csv"));
     assert_eq!(second["faults"], json!([{ "member": "hospital-4", "lied": false }]));
 
     let home = &network.home;
-    let released = ["0", "1"].map(|it| {
+    let released = [0, 1].map(|it| {
+        let export = EXPORTS[it];
         let line = format!(
-            "deid {it}.csv --plan plan.toml --key {it}.key --study {STUDY} --out release-{it}"
+            "deid {export} --plan plan.toml --key {it}.key --study {STUDY} --out release-{it}"
         );
         home.ok(&line.split(' ').collect::<Vec<_>>());
         let released =
-            BTreeSet::from_iter(home.column(&format!("release-{it}/{it}.csv"), "patient_id"));
+            BTreeSet::from_iter(home.column(&format!("release-{it}/{export}"), "patient_id"));
         assert_eq!(
             released,
             BTreeSet::from_iter(home.column(&format!("links-{it}.csv"), "pseudonym"))
@@ -225,7 +229,7 @@ fn hospitals_release_the_same_pseudonyms_within_their_quotas_and_add_encrypted_c
         released
     });
     assert_eq!(released[0].intersection(&released[1]).count(), 20);
-    home.ok(&["verify", "release-1/receipt.json", "--raw", "1.csv", "--key", "1.key"]);
+    home.ok(&["verify", "release-1/receipt.json", "--raw", "west.csv", "--key", "1.key"]);
     let matches = home.ok(&["linkage", "match", "links-0.csv", "links-1.csv", "--json"]).json();
     assert_eq!((&matches["persons"], &matches["in_several"]), (&json!(60), &json!(20)));
 
@@ -235,5 +239,5 @@ fn hospitals_release_the_same_pseudonyms_within_their_quotas_and_add_encrypted_c
     wait_for("the shares to be erased", Duration::from_secs(60), || {
         (0..3).all(|member| secrets(&network, member).is_empty()).then_some(())
     });
-    assert!(make(&network, 0, "0.csv").stderr.contains("study.closed"));
+    assert!(make(&network, 0, "east.csv").stderr.contains("study.closed"));
 }

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::{fmt, io};
 
 use arrow_schema::SchemaRef;
+use medveil_errors::Message;
 use medveil_table::exchange::{Exchange, Step, Tasks};
 use medveil_table::{Answers, Cluster, Round, Spread, TableError, Trouble};
 use parquet::arrow::ArrowWriter;
@@ -164,7 +165,7 @@ impl Exchange for Table {
     fn run(&self, step: &Step<'_>, each: Answers<'_>) -> Result<(), TableError> {
         let reply = self.driver.job(self.at, step)?;
         if let Some(damage) = reply.damage {
-            return Err(TableError::new(Trouble::Parquet(damage)));
+            return Err(TableError::new(Trouble::Parquet(Message::verbatim(damage))));
         }
         for path in reply.answers {
             each(&self.driver.run.post.get(&path)?)?;

@@ -1,5 +1,6 @@
 """Lost executors, bad input and damaged releases: a named cause, and no partial release."""
 
+import json
 import os
 import shutil
 import signal
@@ -101,6 +102,13 @@ def test_a_hadoop_file_system_is_written_and_verified(spread, store, visits, pla
 
     copy = tmp_path / "copy"
     first, last = (copy / f"table.parquet/part-00000{at}.parquet" for at in (0, 1))
+    release.save(copy)
+    other = release.receipt | {"engine": "medveil 0.4.0"}
+    (copy / "receipt.json").write_text(json.dumps(other), "utf-8")
+    checks = medveil.spark.verify(copy, raw=frame, key=key)
+    assert (checks.holds, checks.repeated_by) == (None, "medveil 0.4.0")
+    shutil.rmtree(copy)
+
     for damage, cause in [
         (last.unlink, "dropped"),
         (lambda: first.rename(first.with_stem("part-000009")), "was changed"),

@@ -93,6 +93,8 @@ def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, t
     # Under one key in twenty, two patients have the same eight digits. Under this one, none do.
     key.write_text(f"medveil-key-v1\n{hashlib.sha256(b'key').hexdigest()}\n")
     single = plan.apply(years, key=key, study="s")
+    # Without the study's record, Spark makes a first delivery too.
+    shutil.rmtree(tmp_path / "hospital.key.studies")
     release = medveil.spark.deidentify(
         spread(*thirds(years)), plan, key, study="s", out=out, files=3
     )
@@ -135,10 +137,10 @@ def test_random_typed_tables_follow_the_session_zone(seed, name, spark, key, tmp
 
 def test_a_small_random_table_is_refused_as_on_a_single_machine(spark, key, tmp_path):
     # Two unrelated dates single out too many of 111 patients. The share depends on the key.
-    # Version 3 of the plan refuses then. Later versions recode until they meet their limit.
+    # Version 2 of the plan refuses then. Later versions recode until they meet their limit.
     key.write_text(f"medveil-key-v1\n{hashlib.sha256(b'key').hexdigest()}\n")
-    (table, frame), plan = random_frame(3, spark, tmp_path), medveil.Plan("gbt-37964-controlled@3")
-    with pytest.raises(medveil.Refused, match="shifted dates") as single:
+    (table, frame), plan = random_frame(3, spark, tmp_path), medveil.Plan("gbt-37964-controlled@2")
+    with pytest.raises(medveil.Refused, match="the plan allows 20") as single:
         plan.apply(table, key=key)
     with pytest.raises(medveil.Refused) as raised:
         medveil.spark.deidentify(frame, plan, key, out=tmp_path / "out")

@@ -156,7 +156,7 @@ pub(super) fn unsettled(report: &Report, is_draft: bool, console: &Console) -> V
         };
         lines.push(format!("{reason} ({})", report.plan.requirements.join(", ")));
     }
-    // Under earlier rules, a release can be written although it breaches its plan.
+    // A release is written despite a breach that its plan cannot recode away.
     let open = report.warnings(Warning::QUESTIONS_OPEN).map(|(_, open)| &open.words);
     lines.extend(report.reasons.iter().chain(open).map(|words| words.in_language(language).into()));
     let (mut asked, comma) = (Vec::new(), console.text(", ", "、"));
