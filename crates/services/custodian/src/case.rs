@@ -61,9 +61,10 @@ pub(crate) fn plan_for(
     Ok(agreed.for_case(obligations.max_risk_ppm, circumstances.collect()))
 }
 
-/// Whether a project's first delivery met the contract's limit under rules that raised no k. A
-/// higher one would now change the values that its recipient has.
-fn began_as_agreed(
+/// Whether a project began under rules that took its plan at its word: they raised no k, and
+/// assumed no more knowledge than it states. The grant rests on that, and so do the values that its
+/// recipient has.
+pub(crate) fn began_as_agreed(
     ledger: &dyn Reader,
     release: ReleaseId,
     agreed: &Plan,

@@ -30,7 +30,7 @@ use medveil_ledger::{CustodyId, DatasetId, Digest, ObjectRef, Outcome, ReleaseId
 use medveil_table::LocalRecoding;
 
 use crate::amendments::Checked;
-use crate::case::plan_for;
+use crate::case::{began_as_agreed, plan_for};
 use crate::classes::scope::Scope;
 use crate::confirmed_schema::require_confirmed;
 use crate::custodian::Custodian;
@@ -411,7 +411,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let for_case = plan.case().map_or(u32::MAX, Case::risk_ppm);
         // Earlier grants were decided on the risk of classes, and would fail by the measure.
         let is_measured = self.had_project_rules(grant.obligations.decided_at)?;
-        let risk_ppm = made.risk_ppm.max(if is_measured { made.found_ppm } else { 0 });
+        let found_ppm = match began_as_agreed(&self.ledger, id, &plan)? {
+            true => made.found_as_stated_ppm,
+            false => made.found_ppm,
+        };
+        let risk_ppm = made.risk_ppm.max(if is_measured { found_ppm } else { 0 });
         let risk_ppm = risk_ppm.min(progress.risk_before_ppm.unwrap_or(u32::MAX));
         let max_risk_ppm = grant.obligations.max_risk_ppm.min(for_case);
         if risk_ppm > max_risk_ppm {

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid_core::assess::{Assessment, Measurement};
+use medveil_deid_core::assess::{Assessment, Knowledge, Measurement};
 use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::needs::UnmetNeeds;
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::plan::{Knows, Plan};
 use medveil_deid_core::receipt::ENGINE;
 use medveil_deid_core::record_set::RecordSet;
 use medveil_deid_core::study::{Handover, Prf};
@@ -92,6 +92,8 @@ pub(crate) struct RunResult {
     pub(crate) risk_ppm: u32,
     /// The share of patients who were found. It exceeds `risk_ppm` where classes understate it.
     pub(crate) found_ppm: u32,
+    /// The same with the knowledge that the plan states. Of a public release, more is assumed.
+    pub(crate) found_as_stated_ppm: u32,
     pub(crate) utility_ppm: u32,
     pub(crate) epsilon: u64,
     pub(crate) private: Private,
@@ -169,7 +171,7 @@ pub(crate) fn run(
     let given = given.into_iter().map(|(name, records)| (name, Arc::unwrap_or_clone(records)));
     let given = given.collect();
     let private = Private { given, lookups, ..Private::default() };
-    let mut result = measure(&released, &measurement, private);
+    let mut result = measure(&released, purpose.plan, &measurement, private);
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
     }
@@ -443,18 +445,27 @@ fn refusal(reasons: &[Message], report: &Report, request: &Request<'_>) -> Reaso
     Reason::PlanRefused { fault: faults.join("; ") }
 }
 
-/// The share of patients who are found with the knowledge that the plan assumes. Of a draft's range
-/// it is the lower end, to which contracts' limits apply.
-fn found(report: &Report, measurement: &Measurement) -> Option<f64> {
+/// The share of patients who are found with some knowledge. Of a draft's range it is the lower end,
+/// to which contracts' limits apply.
+fn found(report: &Report, measurement: &Measurement, knows: Knowledge) -> Option<f64> {
     let identifies = report.files.iter().any(FileReport::identifies);
-    measurement.assumed_risk().map(|share| if identifies { 1.0 } else { share })
+    measurement.grade(knows).map(|grade| if identifies { 1.0 } else { grade.guess })
 }
 
-/// That share. Where it was not measured, or the plan does not bound it, it is the risk of the
-/// smallest class.
+fn stated_knowledge(plan: &Plan, assumed: Knowledge) -> Knowledge {
+    match plan.privacy.as_ref().and_then(|privacy| privacy.knows) {
+        _ if assumed != Knowledge::Everything => assumed,
+        None | Some(Knows::Demographics) => Knowledge::Demographics,
+        Some(Knows::OneVisit) => Knowledge::OneVisit,
+        Some(Knows::EveryVisit) => Knowledge::EveryVisit,
+    }
+}
+
+/// That share, with the knowledge that the plan assumes. Where it was not measured, or the plan does
+/// not bound it, it is the risk of the smallest class.
 fn risk(report: &Report, measurement: &Measurement) -> f64 {
     let measurement = Some(measurement).filter(|all| all.limit.is_some());
-    let measured = measurement.and_then(|all| Some((found(report, all)?, &all.files)));
+    let measured = measurement.and_then(|all| Some((found(report, all, all.assumed)?, &all.files)));
     let files = report.files.iter().filter(|file| {
         measured.is_none_or(|(_, searched)| file.has_output() && !searched.contains(&file.path))
     });
@@ -467,7 +478,12 @@ fn risk(report: &Report, measurement: &Measurement) -> f64 {
 }
 
 /// The figures of a release.
-fn measure(released: &Released, measurement: &Measurement, mut private: Private) -> RunResult {
+fn measure(
+    released: &Released,
+    plan: &Plan,
+    measurement: &Measurement,
+    mut private: Private,
+) -> RunResult {
     let (receipt, report) = (&released.receipt, &released.report);
     let assessed: Vec<&Assessment> =
         report.files.iter().filter_map(|file| file.assessment.as_ref()).collect();
@@ -511,13 +527,15 @@ fn measure(released: &Released, measurement: &Measurement, mut private: Private)
             private.generalised.insert(file.path.clone(), coarser);
         }
     }
+    let found_ppm = |knows| ppm_up(found(report, measurement, knows).unwrap_or(0.0)) as u32;
     RunResult {
         root: Digest(receipt.output_root),
         patients: 0,
         records,
         suppressed,
         risk_ppm: ppm_up(risk(report, measurement)) as u32,
-        found_ppm: ppm_up(found(report, measurement).unwrap_or(0.0)) as u32,
+        found_ppm: found_ppm(measurement.assumed),
+        found_as_stated_ppm: found_ppm(stated_knowledge(plan, measurement.assumed)),
         // Rounded to twentieths. With exact figures, two versions would reveal the values of a
         // patient who has left, in columns that were changed.
         utility_ppm: (utility * 20.0).round() as u32 * 50_000,

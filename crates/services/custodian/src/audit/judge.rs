@@ -47,6 +47,7 @@ use crate::plans::{
     by_record, looks_at_table, may_suppress, named_by, omits_entries, suppression_limit,
 };
 use crate::project::continuation;
+use crate::project::precedent::implied_precedent;
 
 use crate::proven_consents::{Claim, Moment, ProvenConsents, height_before};
 use crate::register::OpenedRegister;
@@ -465,6 +466,10 @@ impl<'c> Audit<'c> {
             different.push((Verdict::OtherPlan, Fault::Plan));
         }
         self.attachments.amendments.apply(&mut schema);
+        // An earlier engine states no precedent, since its plan implied one.
+        if let Some((plan, first)) = plan.as_ref().zip(schema.first_mut()) {
+            first.precedent.get_or_insert(implied_precedent(&self.case.posted.value, plan));
+        }
         if plan.as_ref().is_some_and(|plan| !are_coarser(plan, &openings.generalised, &schema)) {
             different.push((Verdict::OtherPlan, Fault::Header));
         }

@@ -235,7 +235,7 @@ impl ProjectPrecedent {
         plan: &Plan,
         patient: &str,
     ) {
-        let implied = receipt_on_ledger(posted, plan).precedent();
+        let implied = implied_precedent(posted, plan);
         self.study =
             Precedent { plain_keys: implied.plain_keys || self.study.plain_keys, ..implied };
         let mut tables: Vec<Table> = match FormerRules::of(posted, plan) {
@@ -352,6 +352,11 @@ pub(crate) fn follow(
 
 pub(crate) fn delivery_id(posted: &Versioned<Release>) -> DeliveryId {
     (ReleaseId::derive(posted.value.request, posted.value.dataset), posted.version)
+}
+
+/// The precedent that a release has followed without stating it. This engine implies none.
+pub(crate) fn implied_precedent(posted: &Release, plan: &Plan) -> Precedent {
+    receipt_on_ledger(posted, plan).precedent()
 }
 
 /// What the ledger tells of a lost receipt: its engine and its plan.

@@ -10,7 +10,7 @@ use medveil_table::LocalRecoding;
 use rusqlite::{OptionalExtension as _, params};
 
 use super::DeliveryId;
-use super::continuation::posted_before;
+use super::continuation::{is_repeated, posted_before};
 use super::precedent::{FormerRules, delivery_id};
 use crate::custodian::Custodian;
 use crate::error::JobError;
@@ -18,6 +18,7 @@ use crate::interrupt::Interrupt;
 use crate::ledger::Ledger;
 use crate::progress::Progress;
 use crate::reason::Reason;
+use crate::recovery::{LOST, held};
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
 use crate::versions::reading_tables;
@@ -71,7 +72,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if stored.is_none() && FormerRules::of(&posted.value, plan) < FormerRules::FrozenLabels {
             return Ok((0, Sealed::default()));
         }
-        Err(lost_labels((id, last)))
+        let lost = lost_labels((id, last));
+        if is_repeated(&posted.value.figures.engine) {
+            return Err(lost.into());
+        }
+        // No run can make them again, so the project waits for the operator.
+        tracing::warn!("{lost}");
+        Err(held(LOST).into())
     }
 
     /// Whether a later version up to `last` has patients whom this one lacks. Others add no labels.
@@ -142,11 +149,11 @@ impl Store {
     }
 }
 
-fn lost_labels((release, version): DeliveryId) -> JobError {
+fn lost_labels((release, version): DeliveryId) -> Reason {
     let fault = format!(
         "the labels of an earlier delivery are lost, and new ones would break k; restore a later \
          backup, put a copy of that delivery into `releases/{release}/{version}`, or recall the \
          release"
     );
-    Reason::PlanRefused { fault }.into()
+    Reason::PlanRefused { fault }
 }

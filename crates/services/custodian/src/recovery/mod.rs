@@ -24,6 +24,9 @@ use crate::vault::Vault;
 /// The salt of a handle that was linked without its code. Its denials apply to every study.
 pub(crate) const UNKNOWN_SALT: Digest = Digest([0; 32]);
 
+/// The code under which a job waits for a release that a restore has lost.
+pub(crate) const LOST: &str = "custodian.release_lost";
+
 /// Patients, each with the handle and salt of a denial.
 pub(crate) type Objectors = BTreeMap<String, (AccountId, Digest)>;
 
@@ -131,6 +134,6 @@ impl Store {
 }
 
 /// The reason of a job that waits for a recovery.
-fn held(name: &str) -> Reason {
+pub(crate) fn held(name: &str) -> Reason {
     Reason::Held { name: name.to_owned() }
 }

@@ -16,7 +16,7 @@ use medveil_ledger::{
 use medveil_table::LocalRecoding;
 use rusqlite::params;
 
-use super::held;
+use super::{LOST, held};
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError};
 use crate::files::remove;
@@ -33,8 +33,6 @@ use crate::retry;
 use crate::selection::members::Draft;
 use crate::store::{Given, JobKind, Store, StoreError, integer, number};
 use crate::vault::Vault;
-
-const LOST: &str = "custodian.release_lost";
 
 /// A version that could not be rebuilt.
 pub(super) struct Lost {
@@ -206,6 +204,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
 
         if !is_own_engine {
+            if lacks_labels && !keeps_files {
+                self.recover_labels(posted, grant)?;
+            }
             if is_project {
                 self.recover_pseudonyms(posted, grant)?;
             }
@@ -242,6 +243,30 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.store.remove_frozen_labels(delivery)?;
         }
         Err(error)
+    }
+
+    /// Repeats a version from the latest data, if the schema of its own is lost. The result cannot be
+    /// opened for an auditor, but the posted root proves its labels.
+    fn recover_labels(
+        &self,
+        posted: &Versioned<Release>,
+        grant: &Grant,
+    ) -> Result<(), CustodianError> {
+        let Release { dataset, ref figures, .. } = posted.value;
+        if self.open_version(dataset, figures.dataset_version).is_ok() {
+            return Ok(());
+        }
+        let repeated = self.current(dataset).and_then(|(latest, _)| {
+            let mut from_latest = posted.clone();
+            from_latest.value.figures.dataset_version = latest;
+            self.repeat(&from_latest, grant, false)
+        });
+        match repeated {
+            Ok(()) => self.remove_version(delivery_id(posted)),
+            // The next delivery names the step, if it needs them.
+            Err(JobError::Reason(_)) => Ok(()),
+            Err(JobError::Error(error)) => Err(error),
+        }
     }
 
     /// Keeps the list of deletions complete, although a version cannot be made again.

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use medveil_custodian::Point;
 use medveil_custodian::audit::{AuditError, Fault, Judgement, judge};
 use medveil_deid_core::plan::builtin;
-use medveil_deid_core::receipt::ENGINE;
+use medveil_deid_core::receipt::{ENGINE, Receipt};
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::{Action, RequestId, Slug};
@@ -169,6 +169,32 @@ fn a_project_that_has_relied_on_secret_shifts_keeps_removing_the_days_that_revea
 }
 
 #[test]
+fn a_public_plan_of_a_running_project_is_limited_by_the_knowledge_that_it_states() {
+    // Only whoever knows the results finds the patients.
+    let results = |count: u8| {
+        let rows = (1..=count)
+            .map(|number| format!("{},{}.5\n", patient(number), u32::from(number) * 7 % 41));
+        format!("patient_id,glucose\n{}", rows.collect::<String>())
+    };
+    let same = (1..=20).map(|number| format!("{},5.5\n", patient(number))).collect::<String>();
+    let files = [("visits.csv".to_owned(), format!("patient_id,glucose\n{same}"))];
+    let plan = builtin::text("hipaa-safe-harbor@3").unwrap();
+    let world = World::new(1).holding(files, plan).consenting(1..=40);
+    world.chain().adopt_newest_rules();
+    let request = world.granted();
+    deliver_as_0_4(&world, request);
+
+    write_source(&world, &results(40));
+    if !world.keeper().turn().unwrap().faulty.is_empty() {
+        crate::exports::accept(&world);
+        world.keeper().turn().unwrap();
+    }
+    order(&world, request);
+    turns(&world);
+    assert_eq!(world.released(request, 2).len(), 40);
+}
+
+#[test]
 fn a_registration_by_the_command_is_adopted() {
     let world = study(&secret_shifts("hipaa-limited-data-set"));
     register(&world, None);
@@ -309,6 +335,24 @@ fn a_restore_rebuilds_a_release_of_another_engine_if_the_result_is_the_same() {
 }
 
 #[test]
+fn labels_outlast_the_loss_of_a_schema_that_is_no_longer_inferred() {
+    let files = [("visits.csv".to_owned(), people(44))];
+    let plan = builtin::text("research-cohort").unwrap();
+    let world = World::new(1).holding(files, plan).consenting(1..=44);
+    world.chain().adopt_newest_rules();
+    register_and_store(&world, |files| files[0]["model-4"] = files[0]["model"].clone());
+    let request = world.granted();
+    deliver_as_0_4(&world, request);
+    let before = labels(&world, request, 1);
+
+    lose_folder(&world);
+    turns(&world);
+    assert_eq!(registered_version(&world), 2);
+    assert_eq!(labels(&world, request, 2), before);
+    assert_eq!(audited(&world, request, 20).findings, []);
+}
+
+#[test]
 fn a_release_that_cannot_be_rebuilt_is_reported_and_keeps_its_list_of_deletions() {
     let (world, request) = project_of_other_values(OLD);
     let delivered = pseudonyms(&world, request, 1);
@@ -368,4 +412,30 @@ fn the_files_of_a_delivery_bring_back_the_labels_that_a_backup_lacks() {
     assert_eq!(after.len(), 65);
     assert!(after.iter().all(|(who, own)| before[who] == *own));
     assert_eq!(list(&world, request).unwrap().len(), 1);
+}
+
+#[test]
+fn a_project_whose_labels_are_lost_waits_for_a_copy_of_its_delivery() {
+    let files = [("visits.csv".to_owned(), people(44))];
+    let plan = builtin::text("research-cohort@5").unwrap();
+    let world = World::new(1).holding(files, plan).consenting(1..=44);
+    world.chain().adopt_newest_rules();
+    let (world, request) =
+        cheated_as(Some(OLD), world, "visits.csv", |output, _| output.lines.swap(1, 2));
+    let (before, folder) = (labels(&world, request, 1), world.owners_folder(request, 1));
+    let copy = world.home.path().join("first");
+    fs::rename(&folder, &copy).unwrap();
+    let mut receipt =
+        Receipt::parse(&fs::read_to_string(copy.join("receipt.json")).unwrap()).unwrap();
+    receipt.output_root = world.posted(request).unwrap().value.figures.root.0;
+    fs::write(copy.join("receipt.json"), receipt.to_text()).unwrap();
+
+    lose_folder(&world);
+    let waiting = world.keeper().turn().unwrap().waiting;
+    assert_eq!((waiting.len(), world.posted(request).unwrap().version), (1, 1));
+
+    fs::create_dir_all(folder.parent().unwrap()).unwrap();
+    fs::rename(&copy, &folder).unwrap();
+    turns(&world);
+    assert_eq!(labels(&world, request, 2), before);
 }
