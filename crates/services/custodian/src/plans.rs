@@ -48,7 +48,8 @@ pub(crate) fn by_record(plan: &Plan) -> Plan {
         return by_record;
     }
 
-    // The days that would reveal a shift are removed only under a limit. Every table meets this one.
+    // The days that would reveal a shift are removed only under a limit. Every table meets this
+    // one.
     let privacy = Privacy {
         knows: Some(Knows::OneVisit),
         max_risk: Some(1.0),

@@ -461,8 +461,8 @@ fn stated_knowledge(plan: &Plan, assumed: Knowledge) -> Knowledge {
     }
 }
 
-/// That share, with the knowledge that the plan assumes. Where it was not measured, or the plan does
-/// not bound it, it is the risk of the smallest class.
+/// That share, with the knowledge that the plan assumes. Where it was not measured, or the plan
+/// does not bound it, it is the risk of the smallest class.
 fn risk(report: &Report, measurement: &Measurement) -> f64 {
     let measurement = Some(measurement).filter(|all| all.limit.is_some());
     let measured = measurement.and_then(|all| Some((found(report, all, all.assumed)?, &all.files)));

@@ -269,8 +269,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
     }
 
-    /// Registers the records of the latest version as the next one, with a schema that this node can
-    /// show to an auditor.
+    /// Registers the records of the latest version as the next one, with a schema that this node
+    /// can show to an auditor.
     fn register_again(
         &mut self,
         id: DatasetId,

@@ -908,7 +908,8 @@ impl<'c> Audit<'c> {
         Ok(made)
     }
 
-    /// Checks that each row in the release has a consent and a grant, and is where it is said to be.
+    /// Checks that each row in the release has a consent and a grant, and is where it is said to
+    /// be.
     fn check_released(
         &mut self,
         context: &Context<'_>,

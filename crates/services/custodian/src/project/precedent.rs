@@ -62,8 +62,8 @@ pub(crate) struct KeyForm {
     trim: bool,
 }
 
-/// How far the rules of a delivery had come. Medveil 0.4 and earlier ran a plan under those that its
-/// text named.
+/// How far the rules of a delivery had come. Medveil 0.4 and earlier ran a plan under those that
+/// its text named.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum FormerRules {
     /// Columns were taken one by one.

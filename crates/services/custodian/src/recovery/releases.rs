@@ -245,8 +245,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Err(error)
     }
 
-    /// Repeats a version from the latest data, if the schema of its own is lost. The result cannot be
-    /// opened for an auditor, but the posted root proves its labels.
+    /// Repeats a version from the latest data, if the schema of its own is lost. The result cannot
+    /// be opened for an auditor, but the posted root proves its labels.
     fn recover_labels(
         &self,
         posted: &Versioned<Release>,
