@@ -22,7 +22,6 @@
 //!
 //! This assumes a secret seed, and that a key through which rows are linked has one patient.
 
-
 mod cell;
 pub mod csv;
 mod dates;

@@ -17,7 +17,6 @@
 //! The host sees the data. The checks catch mistakes: neither they nor a review can stop a script
 //! that encodes records on purpose.
 
-
 pub mod check;
 mod error;
 pub mod evidence;

@@ -14,7 +14,6 @@
 //!
 //! This crate has no isolation of its own, and no fallback: without bubblewrap, nothing runs.
 
-
 #[cfg(target_os = "linux")]
 mod linux;
 pub mod memory_folder;

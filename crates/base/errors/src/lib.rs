@@ -69,13 +69,14 @@ pub trait Coded {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
     code: &'static str,
-    text: Words,
+    /// Boxed, so that the errors which hold a message, and their results, stay small.
+    text: Box<Words>,
 }
 
 impl Message {
     /// A message from finished texts. Prefer [`message!`], which checks them.
     pub fn new(code: &'static str, en: impl Into<String>, zh: impl Into<String>) -> Self {
-        Self { code, text: Words { en: en.into(), zh: zh.into() } }
+        Self { code, text: Box::new(Words { en: en.into(), zh: zh.into() }) }
     }
 
     /// Text that is the same in both languages, such as a name.
@@ -125,13 +126,13 @@ impl std::error::Error for Message {}
 
 impl From<Words> for Message {
     fn from(text: Words) -> Self {
-        Self { code: OTHER, text }
+        Self { code: OTHER, text: Box::new(text) }
     }
 }
 
 impl From<Message> for Words {
     fn from(message: Message) -> Self {
-        message.text
+        *message.text
     }
 }
 

@@ -9,7 +9,6 @@
 //! - [`Content`] reads such data, or an ordinary file.
 //! - A [`Handle`] passes such data through an interface that takes a [`File`](std::fs::File).
 
-
 mod budget;
 mod content;
 mod handle;

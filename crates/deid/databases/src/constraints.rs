@@ -20,8 +20,8 @@ impl Database {
     /// # Errors
     /// The error of the database. It may end the transaction, so read the tables first.
     pub fn constraints(&self, query: &Query, all: &[Query]) -> Result<Constraints, DatabaseError> {
-        let mut constraints = Constraints::default();
-        constraints.table = query.name().to_owned();
+        let mut constraints =
+            Constraints { table: query.name().to_owned(), ..Constraints::default() };
         let Some(table) = query.table.as_deref() else { return Ok(constraints) };
         let rows = self.key_columns(table);
         for [column, schema, parent, referenced] in

@@ -213,7 +213,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Applies the words for fonts, fields, styles and cells. Returns whether that is all of their effect.
+    /// Applies the words for fonts, fields, styles and cells. Returns whether that is all of their
+    /// effect.
     fn formatting(&mut self, word: &str, number: u16) -> bool {
         let group = &mut self.group;
         match word {

@@ -42,7 +42,7 @@
 //! | `drafting` | the entry points of all guessing; drafts of classes and clinical roles |
 //! | `standards`, `redcap`, `items` | known schemas; REDCap data dictionaries; lookup tables |
 //! | `constraints` | the keys that a database declares |
-//! | `infer`, `draft`, `keys`, `spaces` | the whole extract: declarations, keys and pseudonym spaces |
+//! | `infer`, `draft`, `keys`, `spaces` | the whole extract: declarations, keys and spaces |
 //! | `index`, `joins`, `common_dates`, `lifespans`, `period` | facts from all rows |
 //! | `parts` | profiles and indexes of partitions, and their merging |
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |

@@ -56,8 +56,7 @@ fn pooled(table: &str, lines: &str, facts: &str) -> Hospital {
     };
     let [release, athena, out] = ["release", "athena", "pooled"].map(|name| hospital.path(name));
     medveil_run::deidentify(&request, &release, false, &job()).unwrap();
-    let mut options = PoolOptions::default();
-    options.vocabulary = Some(&athena);
+    let options = PoolOptions { vocabulary: Some(&athena), ..PoolOptions::default() };
     std::fs::create_dir(&out).unwrap();
     let site = Site::open("north", &release, &job()).unwrap();
     medveil_omop::pool(vec![site], &options, &out, &job()).unwrap();

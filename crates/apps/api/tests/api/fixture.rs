@@ -173,8 +173,7 @@ impl Server {
         let base = format!("http://{}", listener.local_addr().unwrap());
         let token = OperatorToken::create(&directory, listener.local_addr().unwrap()).unwrap();
         let operator = format!("Bearer {}", token.expose_secret());
-        let mut access = OperatorAccess::default();
-        access.token = Some(token);
+        let access = OperatorAccess { token: Some(token), ..OperatorAccess::default() };
         let served =
             runtime.spawn(service.serve_with(access, node.clone(), None, listener, async {
                 let _ = stopped.await;

@@ -47,11 +47,9 @@ fn start() -> Trial {
     home.write("west.csv", format!("{header}\nB{}\n", rows[20..].join("\nB")));
     home.write("plan.toml", PLAN);
     home.write("approval.txt", "approved by the ethics committee");
-    for member in 0..2 {
+    for (member, export) in EXPORTS.into_iter().enumerate() {
         let folder = network.folder(member);
-        for (from, to) in
-            [(EXPORTS[member], "extract/patients.csv"), ("plan.toml", "plans/plan.toml")]
-        {
+        for (from, to) in [(export, "extract/patients.csv"), ("plan.toml", "plans/plan.toml")] {
             std::fs::create_dir_all(folder.join(to).parent().unwrap()).unwrap();
             std::fs::copy(home.path(from), folder.join(to)).unwrap();
         }

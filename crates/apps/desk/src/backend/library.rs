@@ -78,8 +78,10 @@ pub(crate) fn inspect<T>(
     cancelled: &AtomicBool,
 ) -> Result<T, Failed> {
     let _turn = input.owner.lock();
-    let mut options = RunOptions::default();
-    options.schema = draft.has_dictionary().then(|| Schema::clone(&draft.dictionary));
+    let mut options = RunOptions {
+        schema: draft.has_dictionary().then(|| Schema::clone(&draft.dictionary)),
+        ..RunOptions::default()
+    };
     if draft.key.exists() && !draft.study().is_empty() {
         (options.key, options.study) = (Some(draft.key.clone()), Some(draft.study()));
     }
@@ -155,13 +157,19 @@ fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
         plan = plan.with_image_decisions(&fs::read(path)?).map_err(Failed::coded)?;
     }
     let schema = deid.setting(Deid::SCHEMA).map(fs::read_to_string).transpose()?;
-    let mut options = RunOptions::default();
-    options.schema = schema.as_deref().map(Schema::from_toml).transpose().map_err(Failed::coded)?;
-    (options.plan_folder, options.known) = (Some(deid.path(SETTINGS)), deid.setting(Deid::KNOWN));
-    (options.key, options.study) = (Some(deid.key.clone()), Some(deid.study.clone()));
-    (options.decisions, options.review_images) = (Some(Arc::clone(decisions)), true);
-    (options.recipient_name, options.purpose) = (deid.recipient.clone(), deid.purpose.clone());
-    options.exports = deid.exports;
+    let mut options = RunOptions {
+        schema: schema.as_deref().map(Schema::from_toml).transpose().map_err(Failed::coded)?,
+        plan_folder: Some(deid.path(SETTINGS)),
+        known: deid.setting(Deid::KNOWN),
+        key: Some(deid.key.clone()),
+        study: Some(deid.study.clone()),
+        decisions: Some(Arc::clone(decisions)),
+        review_images: true,
+        recipient_name: deid.recipient.clone(),
+        purpose: deid.purpose.clone(),
+        exports: deid.exports,
+        ..RunOptions::default()
+    };
     if let Some(path) = deid.setting(Deid::WITHDRAWN) {
         options.withdrawn = medveil_run::read_withdrawals(&path).map_err(Failed::coded)?;
     }

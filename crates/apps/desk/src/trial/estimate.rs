@@ -96,8 +96,8 @@ impl Estimate {
         let (paths, out) = ([folder.inputs().join(Self::FILE)], folder.aside().join("release"));
         fs::write(&paths[0], to_csv(columns))?;
 
-        let mut options = RunOptions::default();
-        options.schema = Some(Schema::new(vec![model.clone()]));
+        let options =
+            RunOptions { schema: Some(Schema::new(vec![model.clone()])), ..RunOptions::default() };
         let run = medveil_run::Run::new(rules, options).map_err(Failed::coded)?;
         let request = run.request(&paths, Language::En).map_err(Failed::coded)?;
         let hints = Hints { clean: true, ..Dialect::plain(b',', true).hints() };

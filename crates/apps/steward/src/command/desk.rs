@@ -40,10 +40,12 @@ fn options<E: Extension>(args: &DeskArgs, console: &Console) -> Result<Options, 
         path.map(std::path::absolute).transpose().map_err(Failure::unusable)
     };
     let account = std::env::var_os("MEDVEIL_ACCOUNT").map(PathBuf::from);
-    let mut options = Options::default();
-    options.home = absolute(args.home.as_ref())?;
-    options.account = absolute(args.account.as_ref().or(account.as_ref()))?;
-    options.node.clone_from(&args.node);
+    let options = Options {
+        home: absolute(args.home.as_ref())?,
+        account: absolute(args.account.as_ref().or(account.as_ref()))?,
+        node: args.node.clone(),
+        ..Options::default()
+    };
     options.home.iter().try_for_each(std::fs::create_dir_all).map_err(Failure::unusable)?;
     match absolute(args.dir.as_ref())? {
         Some(dir) => E::with_node(options, dir, console),

@@ -70,8 +70,8 @@ fn cause(error: &(dyn Error + 'static)) -> Message {
         return phrase!("expected an integer in range", "应为有效范围内的整数");
     }
     error
-        .downcast_ref()
-        .map(Message::clone)
+        .downcast_ref::<Message>()
+        .cloned()
         .or_else(|| error.downcast_ref().map(UnknownFormat::to_message))
         .or_else(|| error.downcast_ref().map(RecipientError::to_message))
         .or_else(|| error.downcast_ref().map(WorkloadError::to_message))

@@ -296,7 +296,7 @@ impl Action for Pseudonymize {
                 "{what} are kept in a table beside a key file: give --key FILE",
                 "{what}保存在密钥文件旁的对照表中；请提供 --key FILE"
             );
-            site.study.codes().cloned().ok_or_else(|| ParameterError(missing))
+            site.study.codes().cloned().ok_or(ParameterError(missing))
         };
         let local = || site.study.prf(&["pseudonym", namespace, scope]);
         let (origin, prf) = match (self.linkage, self.codes) {

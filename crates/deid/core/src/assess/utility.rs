@@ -5,9 +5,9 @@
 //! table, that is the whole table. Sums of `f64` run in source order.
 //!
 //! - *Entropy kept*: the mutual information of raw and released values over the Shannon entropy of
-//!   the raw values, so a hidden value counts as lost. For shifted, noisy and replaced values, it is
-//!   the ratio of the two entropies, less the share that is removed. Pseudonyms keep all of it, and
-//!   noise may add some.
+//!   the raw values, so a hidden value counts as lost. For shifted, noisy and replaced values, it
+//!   is the ratio of the two entropies, less the share that is removed. Pseudonyms keep all of it,
+//!   and noise may add some.
 //! - *Kolmogorov-Smirnov*: the largest difference between the two distribution functions.
 //! - *1-Wasserstein*: the mean distance by which values moved in distribution, in raw standard
 //!   deviations.

@@ -22,7 +22,7 @@ pub struct Precedent {
     /// Whether a UID gets an ordinary pseudonym, and not the new UID that it has in images.
     #[serde(skip_serializing_if = "is_false")]
     pub plain_uids: bool,
-    /// Whether date shifts follow from the hospital's key, although pseudonyms are the consortium's.
+    /// Whether shifts follow from the hospital's key, although pseudonyms are the consortium's.
     #[serde(skip_serializing_if = "is_false")]
     pub local_shifts: bool,
     /// Whether a column's noise follows from its header, and not from its position.

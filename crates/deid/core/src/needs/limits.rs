@@ -65,8 +65,7 @@ impl Obstacle {
     pub fn in_records(plan: &Plan, name: &str, need: &Precision) -> Vec<Option<Obstacle>> {
         let kinds = Kind::ALL.iter().filter(|kind| Fit::of(name, "", "", Some(**kind)).is_some());
         let obstacles = kinds.map(|kind| {
-            let mut column = Column::default();
-            column.kind = Some(*kind);
+            let column = Column { kind: Some(*kind), ..Column::default() };
             Obstacle::find(plan, &Table::default(), &column, need)
         });
         obstacles.collect()

@@ -1,7 +1,7 @@
 //! Names in zip archives from Western European Windows, which writes them in code page 850.
 //!
-//! An archive does not state its code page, and most such names are valid GBK, too. They are listed as
-//! GBK, and a run corrects them once it knows its sources.
+//! An archive does not state its code page, and most such names are valid GBK, too. They are listed
+//! as GBK, and a run corrects them once it knows its sources.
 
 use std::collections::BTreeMap;
 

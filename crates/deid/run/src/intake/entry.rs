@@ -195,7 +195,8 @@ fn quote_fields(source: &mut Source, head: &[u8], delimiter: Option<u8>) -> io::
     Ok(())
 }
 
-/// Decides on quoting again, with the `delimiter` of a receipt. Tables read as stored stay unquoted.
+/// Decides on quoting again, with the `delimiter` of a receipt. Tables read as stored stay
+/// unquoted.
 pub(crate) fn quote_as_recorded(source: &mut Source, delimiter: u8) -> io::Result<()> {
     if source.format != Format::Csv || source.is_converted || source.as_stored {
         return Ok(());

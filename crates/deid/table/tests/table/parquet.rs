@@ -612,7 +612,7 @@ fn a_damaged_file_is_refused_or_read_but_never_ends_the_program() {
 #[test]
 fn a_scan_finds_the_same_kinds_by_the_values() {
     let (format, findings) = with_job(2, 1 << 26, |job| {
-        Parquet.scan(file(&parquet(visits(9000))), Options::default(), job)
+        Parquet.scan(file(parquet(visits(9000))), Options::default(), job)
     })
     .unwrap();
     assert_eq!(format, "parquet (snappy)");

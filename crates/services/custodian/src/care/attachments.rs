@@ -14,9 +14,7 @@ pub(super) fn text(media_type: &str, data: &str) -> Option<Extracted> {
         Some(container) => container.extract(&bytes, &|bytes| decode(bytes).ok()).ok()?,
         // Markup could spell a name in a way that the masks do not see.
         None if media_type.starts_with("text") && !media_type.contains("xml") => {
-            let mut plain = Extracted::default();
-            plain.text = decode(&bytes).ok()?;
-            plain
+            Extracted { text: decode(&bytes).ok()?, ..Extracted::default() }
         }
         None => return None,
     };

@@ -279,7 +279,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             Ok(()) => {}
             Err(JobError::Reason(reason)) => {
                 let (release, version) = delivery_id(posted);
-                tracing::warn!(%release, version, %reason, "cannot recover a delivery's pseudonyms");
+                tracing::warn!(%release, version, %reason, "cannot recover the pseudonyms");
             }
             Err(JobError::Error(error)) => return Err(error),
         }

@@ -11,7 +11,8 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::model::Model;
 use medveil_deid_core::search::{Effort, Outcome, solve, solve_locally};
-use medveil_run::{Anonymization, Table, count};
+use medveil_deid_core::study::FIRST_DAY;
+use medveil_run::{Anonymization, Table, count_at};
 use medveil_table::{Hints, Job};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -73,7 +74,7 @@ fn table(folder: &Path, run: &Value) -> Table {
         suppression: run["suppression_limit"].as_f64().unwrap(),
         metric: metric(text("metric")).parse().unwrap(),
     };
-    with_job(|job| count(&request, job)).unwrap()
+    with_job(|job| count_at(&request, None, FIRST_DAY, job)).unwrap()
 }
 
 fn effort<T>(run: impl FnOnce(&Effort<'_>) -> T) -> T {

@@ -8,8 +8,7 @@ use std::process::Command;
 use serde_json::Value;
 
 /// The folders of `crates`, lowest first.
-const LAYERS: [&str; 8] =
-    ["base", "deid", "analysis", "chain", "services", "apps", "compat", "testing"];
+const LAYERS: [&str; 7] = ["base", "deid", "analysis", "chain", "services", "apps", "testing"];
 
 const FORMATS: [&str; 4] = ["medveil-table", "medveil-fhir", "medveil-hl7", "medveil-dicom"];
 
@@ -33,7 +32,7 @@ fn de_identification_never_reaches_the_ledger() {
     assert!(reachable(&metadata, "medveil-api").contains("medveil-policy"));
     for package in metadata["packages"].as_array().unwrap() {
         let name = package["name"].as_str().unwrap();
-        if ["base", "deid", "analysis", "compat"].contains(&layer(&folder(package))) {
+        if ["base", "deid", "analysis"].contains(&layer(&folder(package))) {
             assert!(!reachable(&metadata, name).contains("medveil-ledger"), "{name} reaches it");
         }
     }
@@ -53,14 +52,6 @@ fn every_front_page_says_whom_the_crate_is_for() {
         let front = targets.next().unwrap()["src_path"].as_str().unwrap();
         let text = std::fs::read_to_string(front).unwrap();
         assert!(text.contains("//! **For users") || text.contains("//! **Internal"), "{front}");
-    }
-}
-
-#[test]
-fn only_facades_use_facades() {
-    for (user, used) in dependencies() {
-        let may = layer(&user) == "compat" || user == "testing/released";
-        assert!(layer(&used) != "compat" || may, "{user} depends on {used}");
     }
 }
 
@@ -140,7 +131,7 @@ fn the_client_never_reaches_the_node() {
         .expect("cargo runs");
     let tree = String::from_utf8_lossy(&output.stdout);
     assert!(tree.contains("medveil-protocol"), "{}", String::from_utf8_lossy(&output.stderr));
-    for name in ["medveil-node", "medveil-deid", "commonware-consensus", "object_store"] {
+    for name in ["medveil-node", "medveil-deid-core", "commonware-consensus", "object_store"] {
         assert!(!tree.contains(name), "the client depends on {name}");
     }
 }

@@ -33,7 +33,7 @@ const GUESSERS: &str = "drafting Inference with_proposed_roles for_header StayEn
 
 const COMPLETES: &str = "completes older or absent dictionaries";
 const NO_MODEL: &str = "serves plans, queries and formats that have no dictionary";
-const BINDS: &str = "detects kinds for drafts and older rules, and warns of kept identifiers";
+const BINDS: &str = "detects kinds for drafts, and warns of kept identifiers";
 const SCREENS: &str = "screens the item that a cell names, which can only withhold more";
 
 /// Each file that may name some guessers, with the reason.
@@ -52,12 +52,13 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ("deid/table/src/modelled/screen.rs", "announced", SCREENS),
     ("deid/table/src/watch.rs", "names_values holds_values", "warns of identifiers in cells"),
     ("deid/table/src/column_kinds.rs", "detect_first", BINDS),
-    ("deid/table/src/lib.rs", "subject_of", "keeps a released path"),
+    ("deid/table/src/lib.rs", "subject_of", "exports it for the files of this list"),
     ("deid/table/src/sample.rs", "TableScanner", "tries a rule on a few values"),
     ("deid/table/src/bind.rs", "subject_of find_subject for_header", NO_MODEL),
     ("deid/table/src/local/observe.rs", "for_header", NO_MODEL),
     ("deid/table/src/local/check.rs", "for_header", NO_MODEL),
     ("deid/run/src/identity/tables.rs", "subject_of for_header", NO_MODEL),
+    ("deid/run/src/study_record/plain_keys.rs", "subject_of", "continues studies without a schema"),
     ("deid/run/src/anonymize.rs", "subject_of", NO_MODEL),
 ];
 

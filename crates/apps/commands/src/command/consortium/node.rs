@@ -367,9 +367,10 @@ async fn serve(
 
 /// Writes a new operator token, and reads whether local requests may go without it.
 fn operator_access(folder: &Folder, http: SocketAddr) -> Result<OperatorAccess, Refusal> {
-    let mut access = OperatorAccess::default();
-    access.token = Some(OperatorToken::create(&folder.data(), http)?);
-    access.trust_loopback = folder.settings()?.api.trust_loopback.unwrap_or(false);
+    let access = OperatorAccess {
+        token: Some(OperatorToken::create(&folder.data(), http)?),
+        trust_loopback: folder.settings()?.api.trust_loopback.unwrap_or(false),
+    };
     if access.trust_loopback {
         warn!(
             target: LOG,

@@ -63,11 +63,13 @@ fn deidentify(
     crosswalk: &Path,
     console: &Console,
 ) -> Result<Released, Failure> {
-    let mut options = RunOptions::default();
-    options.schema = Some(load_schema(Some(&args.schema))?);
-    options.needs = args.needs.as_deref().map(load_needs).transpose()?;
-    options.require_confirmed = true;
-    options.crosswalk = Some(crosswalk.to_owned());
+    let options = RunOptions {
+        schema: Some(load_schema(Some(&args.schema))?),
+        needs: args.needs.as_deref().map(load_needs).transpose()?,
+        require_confirmed: true,
+        crosswalk: Some(crosswalk.to_owned()),
+        ..RunOptions::default()
+    };
     let run = Run::new(plan::exact(), options).map_err(Failure::invalid)?;
     let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
 

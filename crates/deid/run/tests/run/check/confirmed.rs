@@ -115,8 +115,10 @@ fn a_plan_that_breaks_a_confirmed_join_is_refused() {
     let dictionary = format!("version = 2\n{}{}", table("a", "x"), table("b", "y"));
     let rule = "\n[[rule]]\nmatch = { column = 'y' }\naction = 'hash'\n\n[[rule]]";
     let plan = builtin::text(LIMITED).unwrap().replacen("\n[[rule]]", rule, 1);
-    let mut options = RunOptions::default();
-    options.schema = Some(Schema::from_toml(&dictionary).unwrap());
+    let options = RunOptions {
+        schema: Some(Schema::from_toml(&dictionary).unwrap()),
+        ..RunOptions::default()
+    };
     let run = Run::new(Plan::from_toml(&plan).unwrap(), options).unwrap();
     let (inputs, never) = ([extract.path("in")], AtomicBool::new(false));
     let request = run.request(&inputs, Language::En).unwrap();

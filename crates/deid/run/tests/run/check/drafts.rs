@@ -93,9 +93,12 @@ fn the_crosswalk_lists_patients_whose_key_has_its_own_space() {
     let extract = Extract::new().table("t", "id,arm", (1..=20).map(|n| format!("{n},{}", n % 2)));
     let dictionary = "version = 2\n[[table]]\nfile = 't.csv'\npatient = 'id'\n\
                       columns = [{ name = 'id', kind = 'unique-id', key = 't', space = 't' }]";
-    let mut options = RunOptions::default();
-    options.schema = Some(Schema::from_toml(dictionary).unwrap());
-    (options.key, options.crosswalk) = (Some(extract.path("key")), Some(extract.path("walk.csv")));
+    let options = RunOptions {
+        schema: Some(Schema::from_toml(dictionary).unwrap()),
+        key: Some(extract.path("key")),
+        crosswalk: Some(extract.path("walk.csv")),
+        ..RunOptions::default()
+    };
     let run = Run::new(Plan::from_toml(builtin::text(LIMITED).unwrap()).unwrap(), options).unwrap();
     let (inputs, never) = ([extract.path("in")], AtomicBool::new(false));
     let request = run.request(&inputs, Language::En).unwrap();

@@ -1,4 +1,4 @@
-//! An engine's name stands for its results: the releases of a generated corpus are pinned by digest.
+//! An engine's name stands for its results, which are pinned by digest for a generated corpus.
 //!
 //! A correction changes them. Raise `ENGINE`, read the differences, and run these tests with
 //! `MEDVEIL_WRITE_DOCS=1`, which pins the results under the new name.

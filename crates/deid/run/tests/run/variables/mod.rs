@@ -62,11 +62,13 @@ impl Export {
     }
 
     fn run(&self) -> Run {
-        let mut options = RunOptions::default();
-        options.key = Some(self.path("key"));
-        options.earlier.clone_from(&self.earlier);
-        options.schema = Some(self.dictionary.clone());
-        options.require_confirmed = !self.dictionary.tables().is_empty();
+        let options = RunOptions {
+            key: Some(self.path("key")),
+            earlier: self.earlier.clone(),
+            schema: Some(self.dictionary.clone()),
+            require_confirmed: !self.dictionary.tables().is_empty(),
+            ..RunOptions::default()
+        };
         Run::new(Plan::from_toml(&self.plan).expect("a valid plan"), options)
             .expect("valid options")
     }
