@@ -12,12 +12,15 @@
 #   answer, results  a job's answer and a hosted script's output; `hosted` is the runner's folder
 #   *.secret         the keys to the job's answer, and to a challenge that lacks only its verdict
 #
-# The script uses the ports 19871 and 19872, and needs bubblewrap and Python.
+# A program leaves out what it lacks: before P2 a grant was no project, and before P1 a hospital
+# recorded no forms. The script uses the ports 19871 and 19872, and needs bubblewrap and Python.
 # shellcheck source=crates/apps/steward/tests/stored/common.sh
 source "${BASH_SOURCE[0]%/*}/../../../steward/tests/stored/common.sh"
 export MEDVEIL_NODE=http://127.0.0.1:19872
 hospital=network/hospital-1
+newest=$(newest_plans)
 projects=()
+declare -A releases
 
 # Acts as a member's administrator:  as MEMBER COMMAND...
 as() {
@@ -25,20 +28,33 @@ as() {
 }
 
 eventually() {
-  local deadline=$((SECONDS + 180))
+  local deadline=$((SECONDS + 60))
   until "$@" >/dev/null 2>&1; do
-    ((SECONDS < deadline)) || { tail node.log >&2 && "$@" && return; }
+    if ((SECONDS > deadline)); then
+      sed '/ INFO /d' node.log >&2
+      echo "waited in vain for: $*" >&2
+      "$@"
+      return
+    fi
     sleep 0.5
   done
 }
 
+# Before P1, a node trusted local clients, and had no token.
 get() {
-  curl -fsS -H "Authorization: Bearer $(<"$hospital/data/operator.token")" "$MEDVEIL_NODE/api/v1/$1"
+  local token=$hospital/data/operator.token header=()
+  [[ ! -f $token ]] || header=(-H "Authorization: Bearer $(<"$token")")
+  curl -fsS "${header[@]}" "$MEDVEIL_NODE/api/v1/$1"
 }
 
 # holds ROUTE FILTER
 holds() {
   get "$1" | jq -e "$2"
+}
+
+# The id of the newest record on a route.
+latest() {
+  get "$1" | jq -r '.items[0].id'
 }
 
 start() {
@@ -80,6 +96,8 @@ export_datasets() {
     narrow "records/$month/patients.csv" 1-5,11,14
     narrow "records/$month/visits.csv" 1,2,5,7,14,16,18
   done
+  # Global recoding does not reach k over two joined tables of this size.
+  ((newest >= 3)) || rm records/*/patients.csv
 }
 
 # Keeps these columns, and shortens the patients' numbers:  narrow FILE COLUMNS
@@ -88,15 +106,40 @@ narrow() {
   mv narrow.csv "$1"
 }
 
-# Patient 5 objects, and patient 6 has signed nothing.
+# Starts the node with January's exports as its datasets.
 offer_data() {
   local label
-  mkdir february
+  mkdir -p february "$hospital/plans"
   for label in records wards; do
     mv "$label/january" "$hospital/$label"
     mv "$label/february" "february/$label"
-    as hospital-1 dataset add "$hospital/$label" --label "$label" --dir "$hospital"
   done
+  if ((newest >= 3)); then
+    start
+    for label in records wards; do
+      as hospital-1 dataset add "$hospital/$label" --label "$label" --dir "$hospital"
+    done
+  else
+    list_datasets
+    start
+  fi
+  eventually holds datasets '.items | length == 2'
+}
+
+# Before P1, the node's folder held the plans, and its settings the datasets.
+list_datasets() {
+  local label
+  cp own.toml "$hospital/plans"
+  printf '[releases]\nplans = "plans"\n' >>"$hospital/node.toml"
+  for label in records wards; do
+    medveil key new --out "$hospital/keys/$label.key"
+    printf '%s\n' '[[releases.dataset]]' "label = \"$label\"" "path = \"$label\"" \
+      "key = \"keys/$label.key\"" 'patient = "patient_id"' >>"$hospital/node.toml"
+  done
+}
+
+# Patient 5 objects, and patient 6 has signed nothing.
+record_consents() {
   {
     echo patient,decision,purpose,date,until,form
     echo 5,objection,,2025-03-01,,broad-v2
@@ -107,38 +150,42 @@ offer_data() {
 
 # publish LABEL DATASET OPTION...
 publish() {
+  local consent=required
+  ((newest >= 3)) || consent=opt-out
   as hospital-1 contract publish --label "$1" --template clinical-research --dataset "hospital-1/$2" \
-    --committee regulator --min-cohort 20 --term 36500d --access 36000d "${@:3}"
+    --committee regulator --min-cohort 20 --term 36500d --access 36000d --consent "$consent" "${@:3}"
 }
 
 apply() {
   as institute request submit "hospital-1/$1" --ethics-of approval.pdf
-  as regulator request vote "hospital-1/$1" --applicant institute --approve
+  as regulator request vote "$(latest requests)" --approve
 }
 
 # project LABEL DATASET OPTION...
 project() {
   publish "$@" --max-risk 0.2
   apply "$1"
-  eventually has_delivery "$1" first 1
   projects+=("$1")
+  eventually holds releases ".items | length == ${#projects[@]}"
+  releases[$1]=$(latest releases)
 }
 
-# Fetches a project's delivery, which must have this number:  has_delivery LABEL FOLDER NUMBER
-has_delivery() {
-  mkdir -p "$2"
-  MEDVEIL_ACCOUNT=network/institute/keys/administrator.key \
-    "$program" release fetch "hospital-1/$1" --out "$2/$1" --json | jq -e ".version == $3"
+# Waits for each project's delivery with this number:  fetch_all NUMBER FOLDER
+fetch_all() {
+  local label
+  mkdir "$2"
+  for label in "${projects[@]}"; do
+    eventually holds "releases/${releases[$label]}" ".version == $1"
+    eventually as institute release fetch "${releases[$label]}" --out "$2/$label"
+  done
 }
 
 # Patient 7 withdraws, so each project has a second delivery, and a deletion to attest.
 withdraw() {
-  local label
+  fetch_all 1 replaced
   as hospital-1 consent record withdrawal --record 7 --form withdrawal-v1 --form-of form.pdf \
     --dir "$hospital"
-  for label in "${projects[@]}"; do
-    eventually has_delivery "$label" first 2
-  done
+  fetch_all 2 first
 }
 
 # A script runs on exact data, and two reviewers release its output.
@@ -164,8 +211,9 @@ host() {
 }
 
 ask() {
-  local job
-  publish answers records --answers --min-hospitals 1
+  local job rules=cell-key
+  ((newest >= 3)) || rules=cms
+  publish answers records --answers "$rules" --min-hospitals 1
   printf '%s\n' 'kind = "table"' 'title = "Glucose by sex"' 'from = "visits"' \
     'by = [{ column = "sex" }]' 'measure = [{ column = "glucose" }]' >query.toml
   as institute job submit query.toml --contract hospital-1/answers --ethics-of approval.pdf
@@ -178,21 +226,21 @@ ask() {
 
 # The first project passes a challenge. The last is challenged too, and has answered.
 audit() {
-  local releases
-  mapfile -t releases < <(get releases | jq -r '.items | reverse | .[].id')
-  as regulator audit challenge "${releases[0]}" --rows 4
-  as regulator audit check "$(basename challenge-*.secret .secret | cut -d- -f2)"
-  as regulator audit challenge "${releases[${#projects[@]} - 1]}" --rows 4
+  as regulator audit challenge "${releases[${projects[0]}]}" --rows 4
+  as regulator audit check "$(latest challenges)"
+  as regulator audit challenge "${releases[${projects[-1]}]}" --rows 4
   eventually holds challenges '.items[0].value.answer'
 }
 
 record_ledger() {
-  local route
+  local route height
   mkdir ledger
   for route in datasets contracts requests releases jobs challenges; do
-    get "$route" >"ledger/$route.json"
+    [[ $route == jobs && ! -d answer ]] || get "$route" >"ledger/$route.json"
   done
-  get "blocks/$(get status | jq .tip.height)" >ledger/block.json
+  height=$(get status | jq .tip.height)
+  eventually get "blocks/$height"
+  get "blocks/$height" >ledger/block.json
 }
 
 # The node goes on from a copy of its folder.
@@ -207,8 +255,8 @@ deliver_february() {
   eventually holds datasets 'all(.items[]; .version >= 2)'
   for label in "${projects[@]}"; do
     as institute project order "hospital-1/$label"
-    eventually has_delivery "$label" second 3
   done
+  fetch_all 3 second
   stop "$node"
   keep_data second
   rm -r network
@@ -217,23 +265,33 @@ deliver_february() {
 
 found
 export_datasets
-start
-offer_data
 own_plan >own.toml
+offer_data
+((newest < 3)) || record_consents
+
 # The tests expect the labels in alphabetical order.
-project current records --plan research-cohort --controls medium
-project fifth records --plan research-cohort@5 --controls medium
-project limited wards --plan hipaa-limited-data-set@2
+if ((newest >= 4)); then
+  project current records --plan research-cohort --controls medium
+else
+  project current records --plan gbt-37964-controlled
+fi
+((newest < 6)) || project fifth records --plan research-cohort@5 --controls medium
+# From version 5 on, this plan assumes known shifts, and so exceeds the limit.
+case $newest in
+  6) project limited wards --plan hipaa-limited-data-set@2 ;;
+  5) project limited wards --plan hipaa-limited-data-set@4 ;;
+  *) project limited wards --plan hipaa-limited-data-set ;;
+esac
 project own wards --plan own.toml
-withdraw
-host
-ask
+if ((newest >= 3)); then withdraw; else fetch_all 1 first; fi
+((newest < 6)) || host
+((newest < 2)) || ask
 audit
 record_ledger
 stop "$node"
+
 find network \( -type s -o -name operator.token \) -delete
-sed -i "s|$scratch/$hospital/||" "$hospital"/datasets.d/*.toml
-deliver_february
-rm first/*/report.html
-pack "$apps/cli/tests/stored/consortium-$commit.tar.xz" network first february second ledger answer \
-  results hosted main.py query.toml ./*.{key,secret,pdf}
+find network -path '*/datasets.d/*' -exec sed -i "s|$scratch/$hospital/||" {} +
+if ((newest >= 4)); then deliver_february; else rm -r february; fi
+rm -rf records wards replaced kit first/*/report.html ./*.{csv,log,pub,json} {members,own}.toml
+pack "$apps/cli/tests/stored/consortium-$commit.tar.xz" ./*

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Has a released program write the archives that the tests in `stored.rs` open:
+# Has a released program write the archives that the tests in the modules `stored` open:
 #
 #   store.sh PROGRAM COMMIT STUDY-PLAN [national]
 #

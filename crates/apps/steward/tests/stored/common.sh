@@ -40,14 +40,15 @@ export_short_keys() {
     mkdir -p "$2/$month"
     awk -F, -v OFS=, 'NR > 1 { $1 = substr($1, 2) + 0 } { print $1, $3, $4 }' \
       "$1/$month/patients.csv" >"$2/$month/patients.csv"
-    awk -F, -v OFS=, 'NR == 1 { print "visit_id,patient_id,admission_date,admission_end,glucose,scan_id"; next }
+    awk -F, -v OFS=, '
+      NR == 1 { print "visit_id,patient_id,admission_date,admission_end,glucose,scan_id"; next }
       { patient = substr($2, 2) + 0; visit = patient + 150 * visits[patient]++ }
       { print visit, patient, $14, $15, $18, "1.2.826.0.1.3680043.2.1125.1." visit }' \
       "$1/$month/visits.csv" >"$2/$month/visits.csv"
   done
 }
 
-# A plan without `infer`, as docs/guides/write-a-plan.md has shown since 0.1.
+# A plan without `infer`, like the one in docs/guides/write-a-plan.md.
 own_plan() {
   cat <<'END'
 [plan]
@@ -88,7 +89,7 @@ keep_data() {
   find "$1" -type f \( -name 'receipt.json' -o -name 'report.*' -o -name 'data-dictionary.*' \) -delete
 }
 
-# Receipts resemble each other, so xz makes a fifth of what gzip does:  pack ARCHIVE PATH...
+# Receipts resemble each other, which xz notices and gzip does not:  pack ARCHIVE PATH...
 pack() {
   if grep -rlF "$scratch" "${@:2}"; then
     echo "these files name the folder in which they were made" >&2

@@ -103,7 +103,11 @@ function message(event, id, patient, numbers, day) {
   printf "PID|1||%s||%s||%s|%s\r", numbers, name[patient], born[patient], sex[patient]
 }
 FNR == 1 { next }
-NR == FNR { record[$1] = $2; name[$1] = $3; sex[$1] = $4 == "男" ? "M" : "F"; gsub(/-/, "", $5); born[$1] = $5; next }
+NR == FNR {
+  gsub(/-/, "", $5)
+  record[$1] = $2; name[$1] = $3; sex[$1] = $4 == "男" ? "M" : "F"; born[$1] = $5
+  next
+}
 {
   gsub(/-/, "", $3)
   numbers = $2 "^^^HIS^PI~" record[$2] "^^^HIS^MR"
@@ -125,7 +129,8 @@ NR == FNR {
   next
 }
 {
-  printf "{\"resourceType\":\"Encounter\",\"id\":\"%s\",\"status\":\"finished\",\"class\":{\"code\":\"AMB\"},", $1
+  printf "{\"resourceType\":\"Encounter\",\"id\":\"%s\",\"status\":\"finished\",", $1
+  printf "\"class\":{\"code\":\"AMB\"},"
   printf "\"subject\":{\"reference\":\"Patient/fhir-%s\"},\"period\":{\"start\":\"%s\"}}\n", substr($2, 5), $3
 }
 END

@@ -5,11 +5,12 @@
 
 #[path = "../../../../steward/tests/steward/stored/archive.rs"]
 mod archive;
-mod consortia;
+mod consortium;
 #[path = "../../../../steward/tests/steward/stored/delivery.rs"]
 #[allow(dead_code, reason = "the steward's tests use the rest")]
 mod delivery;
 mod networks;
+mod projects;
 
 use crate::network::Network;
 

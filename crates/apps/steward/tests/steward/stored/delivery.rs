@@ -67,6 +67,16 @@ impl Delivery {
         self
     }
 
+    /// Leaves out the records that `other` lacks, which must be few. A plan with global recoding
+    /// suppresses other records each time.
+    #[track_caller]
+    pub fn shared_with(mut self, other: &Delivery) -> Delivery {
+        let all = self.records.len();
+        self.records.retain(|key, _| other.records.contains_key(key));
+        assert!(self.records.len() * 10 >= all * 9, "{} and {} differ", self.name, other.name);
+        self
+    }
+
     /// Each patient's first admission. Recoding a stay moves all later dates, so only this one
     /// shows the shift. If a patient lacks a date, the first is unknown.
     pub fn first_admissions(&self) -> BTreeMap<&str, &str> {

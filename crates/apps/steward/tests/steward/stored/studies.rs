@@ -1,5 +1,7 @@
 //! The archives of `studies.sh`. Each study delivers February, as its own program did too.
 
+use std::process::{Command, Stdio};
+
 use super::archive::unpack;
 use super::assert_verifies;
 use super::delivery::{DATES, Delivery, LABELS, PSEUDONYMS};
@@ -7,33 +9,83 @@ use crate::{Home, Said, names};
 
 #[test]
 fn studies_of_0_4_go_on_under_the_limited_data_set() {
-    continue_studies("f0dc6228", "hipaa-limited-data-set");
+    continue_studies("f0dc6228", &["hipaa-limited-data-set"]);
 }
 
 #[test]
 fn studies_of_0_4_go_on_under_the_controlled_plan() {
-    continue_studies("f0dc6228", "gbt-37964-controlled");
+    continue_studies("f0dc6228", &["tables-gbt-37964-controlled"]);
 }
 
 #[test]
 fn studies_of_0_4_go_on_under_the_cohort_plan() {
-    continue_studies("f0dc6228", "research-cohort");
+    continue_studies("f0dc6228", &["research-cohort"]);
 }
 
 #[test]
 fn studies_of_0_4_go_on_under_own_and_image_plans() {
-    for name in ["-own", "-noise", "dicom-basic", "imaging-research"] {
-        continue_studies("f0dc6228", name);
+    continue_studies("f0dc6228", &["-own", "-noise", "dicom-basic", "imaging-research"]);
+}
+
+#[test]
+fn studies_of_p3_go_on() {
+    continue_studies("65757388", &["hipaa", "gbt", "cohort", "-own", "-noise", "dicom", "imaging"]);
+}
+
+#[test]
+fn studies_of_p2_go_on() {
+    continue_studies("ae24e147", &["hipaa", "gbt", "cohort", "-own", "-noise", "dicom", "imaging"]);
+}
+
+#[test]
+fn studies_of_p1_go_on_from_their_last_release() {
+    continue_studies("52e9655f", &["hipaa", "-own", "-noise", "dicom-basic", "imaging-research"]);
+}
+
+#[test]
+fn studies_of_0_2_go_on_from_their_last_release() {
+    continue_studies("1e283d49", &["hipaa", "-own", "-noise", "dicom-basic"]);
+}
+
+#[test]
+fn studies_of_0_1_go_on_from_their_last_release() {
+    continue_studies("ac77c8d", &["hipaa", "-own", "-noise"]);
+}
+
+#[test]
+fn a_study_of_p2_needs_its_last_release_for_its_labels() {
+    let home = stored("ae24e147");
+    let study = Study { home: &home, name: "tables-research-cohort@4" };
+    std::fs::create_dir(home.path("sent")).unwrap();
+    std::fs::rename(home.path(&study.file("first")), home.path("sent/first")).unwrap();
+    let said = study.deliver("february");
+    assert!(said.code != Some(0) && said.stderr.contains("--earlier"), "{}", said.all());
+
+    home.write(&study.file("options"), "--plan research-cohort --earlier ../sent/first");
+    study.deliver_february();
+    std::fs::rename(home.path("sent/first"), home.path(&study.file("first"))).unwrap();
+    study.assert_joins();
+}
+
+/// These plans label each delivery anew, which their own programs did not measure.
+#[test]
+fn a_study_without_a_record_is_refused_if_its_deliveries_together_break_k() {
+    for (commit, name) in [
+        ("52e9655f", "tables-gbt-37964-controlled@3"),
+        ("1e283d49", "visits-gbt-37964-controlled@2"),
+        ("ac77c8d", "visits-gbt-37964-controlled@1"),
+    ] {
+        let home = stored(commit);
+        let said = Study { home: &home, name }.deliver("february");
+        assert!(said.code == Some(1) && said.stderr.contains("together with"), "{}", said.all());
     }
 }
 
 #[test]
 fn a_patient_who_withdrew_from_a_stored_study_stays_out() {
-    let home = Home::new();
-    unpack(&home, "steward", "studies-f0dc6228.tar.xz");
+    let home = stored("f0dc6228");
     let study = Study { home: &home, name: "withdrawal" };
-    let deletions = "deliveries --key withdrawal/key --study heart --deletions 2";
-    let listed = home.ok(&Vec::from_iter(deletions.split(' '))).stdout;
+    let listed = study.ok("deliveries --key key --study heart --deletions 2").stdout;
     assert_eq!(listed, home.text("withdrawal/deletions.csv"));
 
     // December's export still has the patient.
@@ -46,13 +98,69 @@ fn a_patient_who_withdrew_from_a_stored_study_stays_out() {
     assert!(!study.delivery("next").patients().contains(withdrawn));
 }
 
-/// Continues those studies of an archive whose names have this part.
-fn continue_studies(commit: &str, part: &str) {
+/// Such a plan only estimated its risk. The measured one is above its limit.
+#[test]
+fn a_study_that_recoded_globally_is_told_how_to_meet_its_limit() {
+    let home = stored("f0dc6228");
+    let study = Study { home: &home, name: "visits-gbt-37964-controlled@2" };
+    let said = study.deliver("february");
+    let words = Vec::from_iter(said.stderr.split_whitespace()).join(" ");
+    assert!(said.code == Some(1) && words.contains("recoding = \"local\""), "{}", said.all());
+
+    let text = home.ok(&["plan", "show", "gbt-37964-controlled@2"]).stdout;
+    let copy = text.replace("metric = \"loss\"", "recoding = \"local\"");
+    home.write(&study.file("copy.toml"), copy);
+    home.write(&study.file("options"), "--plan copy.toml");
+    study.assert_goes_on();
+}
+
+#[test]
+fn only_a_study_of_version_5_takes_its_exports_for_complete() {
+    let home = stored("f0dc6228");
+    for (name, missing) in [("tables-research-cohort@5", 1), ("tables-research-cohort@6", 0)] {
+        let study = Study { home: &home, name };
+        study.deliver_february();
+        let list = study.ok("deliveries --key key --study heart --deletions 2").stdout;
+        let listed = Vec::from_iter(list.lines().skip(1));
+        let [first, next] = ["first", "next"].map(|out| study.delivery(out));
+        let gone = Vec::from_iter(&first.patients() - &next.patients());
+        assert_eq!((gone.len(), &listed[..]), (1, &gone[..missing]), "{name}");
+    }
+}
+
+#[test]
+fn a_run_that_is_killed_while_it_migrates_a_record_loses_nothing() {
+    for changes in 1..=3 {
+        let home = stored("f0dc6228");
+        for name in ["keys-own", "tables-research-cohort@4"] {
+            let study = Study { home: &home, name };
+            study.kill_delivery_after(changes);
+            if !home.path(&study.file("next")).exists() {
+                study.deliver_february();
+            }
+            study.assert_joins();
+            let listed = study.ok("deliveries --key key --study heart --json").json();
+            let deliveries = listed["studies"][0]["deliveries"].as_array().unwrap();
+            assert_eq!(deliveries.len(), 2, "{name}: {listed}");
+        }
+    }
+}
+
+fn stored(commit: &str) -> Home {
     let home = Home::new();
     unpack(&home, "steward", &format!("studies-{commit}.tar.xz"));
+    home
+}
+
+/// Continues those studies of an archive whose names have one of these parts.
+fn continue_studies(commit: &str, parts: &[&str]) {
+    let home = stored(commit);
     let mut studies = names(&home.path(""));
-    studies.retain(|name| name.contains(part) && home.path(name).join("options").exists());
-    assert!(!studies.is_empty(), "{commit} has no study `{part}`");
+    studies.retain(|name| home.path(name).join("options").exists());
+    for part in parts {
+        assert!(studies.iter().any(|name| name.contains(part)), "{commit} has no `{part}`");
+    }
+    studies.retain(|name| parts.iter().any(|part| name.contains(part)));
     for name in &studies {
         Study { home: &home, name }.assert_goes_on();
     }
@@ -68,9 +176,12 @@ impl Study<'_> {
     fn assert_goes_on(&self) {
         let raw = self.file("exports/january");
         assert_verifies(self.home, &self.file("first"), &raw, &self.file("key"));
-        let said = self.deliver("february");
-        assert_eq!(said.code, Some(0), "{}: {}", self.name, said.all());
+        self.deliver_february();
+        self.assert_joins();
+    }
 
+    /// Compares `next` with what the recipient has, and with what the earlier program delivered.
+    fn assert_joins(&self) {
         let [first, second, next] = ["first", "second", "next"].map(|out| self.delivery(out));
         next.assert_keeps(&second, PSEUDONYMS);
         if self.recodes_stays() {
@@ -84,15 +195,60 @@ impl Study<'_> {
         }
     }
 
-    /// Runs the steward's usual command on an export, into the folder `next`.
+    fn deliver_february(&self) {
+        let said = self.deliver("february");
+        assert_eq!(said.code, Some(0), "{}: {}", self.name, said.all());
+    }
+
     fn deliver(&self, export: &str) -> Said {
+        Said::from(self.deid(export).output().unwrap())
+    }
+
+    /// Kills February's run once the files of the record have changed so many times.
+    fn kill_delivery_after(&self, changes: usize) {
+        let mut states = vec![self.record_files()];
+        let mut command = self.deid("february");
+        let mut run = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        while states.len() <= changes && run.try_wait().unwrap().is_none() {
+            states.push(self.record_files());
+            states.dedup();
+            std::thread::yield_now();
+        }
+        run.kill().unwrap();
+        run.wait().unwrap();
+    }
+
+    /// Their names and sizes. A file may vanish while it is listed.
+    fn record_files(&self) -> Vec<(String, Option<u64>)> {
+        let folder = self.home.path(&self.file("key.studies"));
+        let mut files = Vec::new();
+        for name in names(&folder) {
+            let size = folder.join(&name).metadata().ok().map(|file| file.len());
+            files.push((name, size));
+        }
+        files
+    }
+
+    /// The steward's usual command, from an export into the folder `next`.
+    fn deid(&self, export: &str) -> Command {
         let options = self.home.text(&self.file("options"));
         let has_record = self.home.path(&self.file("key.studies")).exists();
         let earlier = if has_record { "" } else { "--earlier first" };
-        let line =
-            format!("deid exports/{export} --out next --key key --study heart {earlier} {options}");
+        let study = "--key key --study heart";
+        self.command(&format!("deid exports/{export} --out next {study} {earlier} {options}"))
+    }
+
+    fn command(&self, line: &str) -> Command {
         let mut command = self.home.command(&Vec::from_iter(line.split_whitespace()));
-        Said::from(command.current_dir(self.home.path(self.name)).output().unwrap())
+        command.current_dir(self.home.path(self.name));
+        command
+    }
+
+    #[track_caller]
+    fn ok(&self, line: &str) -> Said {
+        let said = Said::from(self.command(line).output().unwrap());
+        assert_eq!(said.code, Some(0), "{}: {line}: {}", self.name, said.all());
+        said
     }
 
     fn assert_same_shifts(&self, next: &Delivery, second: &Delivery) {
@@ -109,9 +265,9 @@ impl Study<'_> {
         self.name.contains("gbt-37964-controlled")
     }
 
+    /// Version 4 froze none, so such a study adopts those of `first`.
     fn has_frozen_labels(&self) -> bool {
         self.home.text(&self.file("options")).contains("research-cohort")
-            && !self.name.ends_with("@4")
     }
 
     fn delivery(&self, folder: &str) -> Delivery {
