@@ -135,7 +135,10 @@ impl Generalisation {
         let Some(privacy) = terms.plan.privacy.as_ref().filter(|_| survey.kept > 0) else {
             return Ok(None);
         };
-        let Some(models) = asked(privacy) else { return Ok(None) };
+        let Some(mut models) = asked(privacy) else { return Ok(None) };
+        if let Some(k) = terms.beside.least_class {
+            models.push((format!("k={k}"), Model::new(ModelKind::K(k))));
+        }
         let table =
             SurveyedTable::new(privacy, models, binding, focus, survey, folder, terms.study.day())?;
         let (result, levels, recoding) = match table.decide(job)? {

@@ -105,6 +105,8 @@ pub struct TableContext<'a> {
     pub first: u64,
     /// Whether a file of Parquet leaves in the order of a [release in parts](crate::Spread).
     pub in_parts: bool,
+    /// A class size that a global search must reach, beyond the plan's models.
+    pub least_class: Option<u64>,
 }
 
 /// Facts about people and visits that hold in all tables of a run.

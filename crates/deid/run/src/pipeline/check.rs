@@ -9,11 +9,12 @@ use medveil_errors::{Coded, Message};
 use medveil_report::{FileReport, Report, Verdict, unmet_needs};
 use medveil_schema::Table;
 use medveil_table::LocalRecoding;
-use medveil_words::{Words, words};
+use medveil_words::Words;
 
 use super::release::{Release, ReleaseDetails, ReleasedPatients, compares_tables};
 use super::schema::Schema;
 use crate::check::objections;
+use crate::cluster;
 use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
 use crate::linked::{self, ComparisonResult, PatientComparison};
@@ -22,7 +23,6 @@ use crate::measurement::holds_at_upper_end;
 use crate::needs::lost::Delivery;
 use crate::request::Request;
 use crate::source_dictionary::variables::reads_file_name;
-use crate::{cluster, succession};
 
 /// A release that meets its plan's requirements, with its report.
 pub(super) struct Check<'a> {
@@ -228,15 +228,6 @@ fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report
 fn add_ways_out(schema: &Schema<'_>, telling: &TellingColumns<'_>, report: &mut Report) {
     let telling = TellingColumns { sources: &schema.sources.files, ..*telling };
     report.reasons.extend(telling.ways_out());
-    // A global search meets the models, but is not tightened until the measured risk is met.
-    if succession::recodes(telling.plan) && !telling.plan.recodes_locally() {
-        report.reasons.push(words(
-            "or copy the plan, and put `recoding = \"local\"` in place of its `metric`: it then \
-             recodes until the limit is met, and pseudonyms and date shifts stay",
-            "也可复制该方案，把其中的 `metric` 换成 `recoding = \"local\"`：\
-             这样会持续重编码直至满足上限，假名和日期平移量保持不变",
-        ));
-    }
     let items = schema.identity_warnings.iter().filter(|warning| warning.code == DERIVED);
     report.reasons.extend(items.map(|warning| warning.words.clone()));
 }

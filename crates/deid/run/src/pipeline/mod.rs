@@ -65,16 +65,51 @@ fn release(inputs: Inputs<'_>, folder: &Path) -> Result<RunOutcome, DatasetError
     let profile =
         Profile::new(inputs.storing_tables_in(Place(folder).scratch_folder())?, Purpose::Release)?;
     let schema = Schema::new(profile)?;
-    let write =
-        |rehearse| Release::write(Recoding::new(BoundPlan::new(&schema)?, rehearse)?, folder);
-    let mut release = write(RehearsalPolicy::IfNeeded)?;
+    let release = write_within_limit(&schema, folder)?;
+    let check = Check::new(release)?;
+    receipt::seal(check, record)
+}
+
+/// Writes the release, and again with a tighter recoding if its measured risk is too high.
+fn write_within_limit<'a>(
+    schema: &'a Schema<'a>,
+    folder: &'a Path,
+) -> Result<Release<'a>, DatasetError> {
+    let release = write(schema, RehearsalPolicy::IfNeeded, None, folder)?;
     if release.needs_tightening() {
         drop(release);
         crate::withhold::clear(folder)?;
-        release = write(RehearsalPolicy::Always)?;
+        return write(schema, RehearsalPolicy::Always, None, folder);
     }
-    let check = Check::new(release)?;
-    receipt::seal(check, record)
+
+    let sizes = release.larger_classes();
+    if sizes.is_empty() {
+        return Ok(release);
+    }
+    drop(release);
+    for size in sizes {
+        crate::withhold::clear(folder)?;
+        let tighter = write(schema, RehearsalPolicy::IfNeeded, Some(size), folder)?;
+        if !tighter.meets_models() {
+            break;
+        }
+        if tighter.measurement.excess().is_none() {
+            return Ok(tighter);
+        }
+    }
+
+    // The refusal must describe the plan as it is written.
+    crate::withhold::clear(folder)?;
+    write(schema, RehearsalPolicy::IfNeeded, None, folder)
+}
+
+fn write<'a>(
+    schema: &'a Schema<'a>,
+    rehearse: RehearsalPolicy,
+    least_class: Option<u64>,
+    folder: &'a Path,
+) -> Result<Release<'a>, DatasetError> {
+    Release::write(Recoding::new(BoundPlan::new(schema)?, rehearse)?, least_class, folder)
 }
 
 /// Runs the stages only as far as the checked schema.

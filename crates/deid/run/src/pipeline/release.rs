@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid_core::account::Amendments;
-use medveil_deid_core::assess::{Assessment, Measurement};
+use medveil_deid_core::assess::{Assessment, Measurement, required_class};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::{Knows, Privacy};
@@ -81,18 +81,23 @@ pub(super) struct ReleaseDetails {
 }
 
 impl<'a> Release<'a> {
-    pub(super) fn write(recoding: Recoding<'a>, folder: &'a Path) -> Result<Self, DatasetError> {
+    /// `least_class` raises the class size of a global search.
+    pub(super) fn write(
+        recoding: Recoding<'a>,
+        least_class: Option<u64>,
+        folder: &'a Path,
+    ) -> Result<Self, DatasetError> {
         let schema = recoding.bound.schema;
         let (request, model) = (&schema.request(), schema.extract.schema());
         let mut review = FileReviewer::new(request.plan, request.study, &schema.extract);
         let mut dictionary =
             DataDictionary::new(request.plan, request.study, model, request.language);
         let mut listing = FileListing::new(schema.sources.files.len());
-        if recoding.unrehearsed_target.is_none() {
+        if recoding.unrehearsed_target.is_none() && !may_grow_classes(schema) {
             let stored = schema.sources.files.iter().flat_map(|source| &source.stored);
             stored.for_each(|table| table.free_when_written());
         }
-        let mut writer = ReleaseWriter::new(recoding, folder);
+        let mut writer = ReleaseWriter::new(recoding, least_class, folder);
         for at in writer.recoding.bound.tables.order() {
             let (mut report, mut receipt) = writer.write(at)?;
             report.warnings.extend(intake::misread_table(&schema.sources.files[at]));
@@ -128,6 +133,32 @@ impl<'a> Release<'a> {
             && !self.formats_exceed_limit
             && risk.is_some_and(|(risk, target)| risk.exceeds(target))
     }
+
+    /// The class sizes with which a global search might meet the limit that this release exceeds.
+    pub(super) fn larger_classes(&self) -> Vec<u64> {
+        let exceeds = self.measurement.excess().is_some() && !self.formats_exceed_limit;
+        if !exceeds || !self.meets_models() || !may_grow_classes(self.schema) {
+            return Vec::new();
+        }
+        let required = self.schema.request().plan.privacy.as_ref().and_then(required_class);
+        required.map_or_else(Vec::new, |k| CLASS_FACTORS.map(|factor| factor * k).to_vec())
+    }
+
+    pub(super) fn meets_models(&self) -> bool {
+        self.reports.iter().all(|file| file.reasons.is_empty())
+    }
+}
+
+/// Each try writes the whole release, so there are only a few.
+const CLASS_FACTORS: [u64; 3] = [2, 4, 8];
+
+/// Whether the run has a global search that it can repeat. A cluster writes its parts only once.
+fn may_grow_classes(schema: &Schema<'_>) -> bool {
+    let plan = schema.request().plan;
+    crate::succession::recodes(plan)
+        && !plan.recodes_locally()
+        && Linker::limit(plan).is_some()
+        && crate::cluster::of(&schema.sources.files).is_none()
 }
 
 /// Whether patients must be followed over several tables, because the plan requires it or earlier
@@ -166,6 +197,7 @@ impl PatientTracking {
 /// A release while it is written.
 struct ReleaseWriter<'a> {
     recoding: Recoding<'a>,
+    least_class: Option<u64>,
     folder: &'a Path,
     tracking: PatientTracking,
     flattened: FlatRecords,
@@ -181,7 +213,7 @@ struct ReleaseWriter<'a> {
 }
 
 impl<'a> ReleaseWriter<'a> {
-    fn new(mut recoding: Recoding<'a>, folder: &'a Path) -> Self {
+    fn new(mut recoding: Recoding<'a>, least_class: Option<u64>, folder: &'a Path) -> Self {
         let schema = recoding.bound.schema;
         let Request { plan, study, .. } = schema.request();
         let newcomers = recoding.succession.labelling().map(|all| all.labels.newcomers());
@@ -200,6 +232,7 @@ impl<'a> ReleaseWriter<'a> {
             amendments: recoding.bound.formats.count_amendments(plan),
             account: Account::new(plan, schema.sources.files.len()),
             recoding,
+            least_class,
             folder,
             tracking: PatientTracking::new(&schema.request(), schema.sources.files.len()),
             columns: BTreeSet::new(),
@@ -226,7 +259,8 @@ impl<'a> ReleaseWriter<'a> {
             return Ok(self.add_records(request, at, source, changes));
         }
         let counted = self.tracking == PatientTracking::CountRecords;
-        let beside = TableContext { counted, ..bound.tables.beside(at, source) };
+        let least_class = self.least_class;
+        let beside = TableContext { counted, least_class, ..bound.tables.beside(at, source) };
         let protection = Protection {
             generalisation: local.as_mut().and_then(|all| all.take(&source.name)),
             ties: (self.tracking == PatientTracking::FollowPatients)

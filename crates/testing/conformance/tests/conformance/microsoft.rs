@@ -125,9 +125,15 @@ fn redacting_an_element_redacts_all_in_it_by_type_but_what_earlier_rules_kept() 
             "address": [{"state": "WA", "postalCode": "98000", "period": {"start": "2001"}}]
         })
     );
+
+    // Unlike that tool, a removed death is marked, or the patient would read as alive.
+    let absent = "http://hl7.org/fhir/StructureDefinition/data-absent-reason";
     assert_eq!(
         anonymize(rules, "{}", patient),
-        json!({ "resourceType": "Patient", "address": [{"state": "WA"}] })
+        json!({
+            "resourceType": "Patient", "address": [{"state": "WA"}],
+            "_deceasedDateTime": {"extension": [{"url": absent, "valueCode": "masked"}]}
+        })
     );
 }
 

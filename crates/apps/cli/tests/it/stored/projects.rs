@@ -58,12 +58,12 @@ fn a_consortium_of_p1_opens_whole_and_passes_on_a_withdrawal() {
     assert_recodes_anew(&consortium, "current");
 }
 
-/// Its usual plan only estimated the risk, and the measured one is above the plan's limit.
+/// Its usual plan only estimated the risk, and needs larger classes to meet the measured one.
 #[test]
-fn a_consortium_of_0_2_opens_whole_and_stops_a_release_that_is_too_risky() {
+fn a_consortium_of_0_2_opens_whole_and_passes_on_a_withdrawal() {
     let consortium = open_with_withdrawal("1e283d49");
     assert_passes_on_the_withdrawal(&consortium, &["limited", "own"]);
-    assert_stops(&consortium, "current", "custodian.plan_refused");
+    assert_recodes_anew(&consortium, "current");
 }
 
 #[test]
@@ -234,18 +234,6 @@ fn assert_recodes_anew(consortium: &Consortium, label: &str) {
         release["value"]["figures"]["patients"].as_u64().unwrap()
     });
     assert_eq!(after, before - 1);
-}
-
-/// The applicant learns why, and no longer gets the version with the withdrawn patient.
-fn assert_stops(consortium: &Consortium, label: &str, reason: &str) {
-    let release = consortium.release(label);
-    let request = &consortium.get(&format!("releases/{release}"))["value"]["request"];
-    let show = format!("request show {}", request.as_str().unwrap());
-    wait_for(reason, TIMEOUT, || {
-        consortium.ok("institute", &show).all().contains(reason).then_some(())
-    });
-    let said = consortium.run("institute", &format!("release fetch {release} --out stale"));
-    assert!(said.stderr.contains("release.stale"), "{}", said.all());
 }
 
 /// A record may have gained fields, but has lost and changed none.

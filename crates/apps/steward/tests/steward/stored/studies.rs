@@ -98,20 +98,15 @@ fn a_patient_who_withdrew_from_a_stored_study_stays_out() {
     assert!(!study.delivery("next").patients().contains(withdrawn));
 }
 
-/// Such a plan only estimated its risk. The measured one is above its limit.
+/// Such a plan only estimated its risk. With its own k, the measured one is above its limit.
 #[test]
-fn a_study_that_recoded_globally_is_told_how_to_meet_its_limit() {
+fn a_study_that_recoded_globally_meets_its_limit_with_larger_classes() {
     let home = stored("f0dc6228");
     let study = Study { home: &home, name: "visits-gbt-37964-controlled@2" };
-    let said = study.deliver("february");
-    let words = Vec::from_iter(said.stderr.split_whitespace()).join(" ");
-    assert!(said.code == Some(1) && words.contains("recoding = \"local\""), "{}", said.all());
-
-    let text = home.ok(&["plan", "show", "gbt-37964-controlled@2"]).stdout;
-    let copy = text.replace("metric = \"loss\"", "recoding = \"local\"");
-    home.write(&study.file("copy.toml"), copy);
-    home.write(&study.file("options"), "--plan copy.toml");
     study.assert_goes_on();
+    let receipt = home.text(&study.file("next/receipt.json"));
+    assert!(receipt.contains("\"k=20\""), "{receipt}");
+    study.ok("verify next/receipt.json --raw exports/february --key key");
 }
 
 #[test]

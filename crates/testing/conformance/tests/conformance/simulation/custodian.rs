@@ -30,7 +30,7 @@ use super::{
     chance::Chance,
     claims::Cohort,
     consortium::{Consortium, custodian_key},
-    hospital::{Home, TABLE, Table, tie},
+    hospital::{FIRST_CREATININE, Home, TABLE, Table, tie},
     people::{Carried, code},
     run::Cluster,
     watch::Failure,
@@ -211,9 +211,9 @@ impl Book {
         let text = fs::read_to_string(path).unwrap();
         assert!(!text.contains("王某"), "a name was released");
         let mut lines = text.lines();
-        let at = lines.next().unwrap().split(',').position(|name| name == "stage").unwrap();
-        let numbers =
-            lines.map(|line| line.split(',').nth(at).unwrap()[1..].parse::<usize>().unwrap());
+        let at = lines.next().unwrap().split(',').position(|name| name == "creatinine").unwrap();
+        let results = lines.map(|line| line.split(',').nth(at).unwrap().parse::<usize>().unwrap());
+        let numbers = results.map(|result| result - FIRST_CREATININE);
         let handle = |number| {
             AccountId::derive(self.consortium.chain, &code(self.hospital, number).public())
         };

@@ -18,7 +18,7 @@ use super::{
     people::{PATIENTS, code_seed, slug},
 };
 
-/// The plan keeps only a number for each patient.
+/// The plan keeps only results. A kept code of each patient would exceed the contracts' limit.
 const PLAN: &str = r#"
 [plan]
 name = "simulation"
@@ -39,7 +39,7 @@ match = { column = "sex" }
 action = "redact"
 
 [[rule]]
-match = { column = "stage" }
+match = { column = "creatinine" }
 action = "keep"
 
 [[rule]]
@@ -54,6 +54,8 @@ pub fn plan() -> Digest {
 
 /// The number of patients in the hospital's table. The first [`PATIENTS`] of them have handles.
 pub const TABLE: usize = 40;
+/// Each patient has a creatinine of their own, by which the judge tells who was released.
+pub const FIRST_CREATININE: usize = 60;
 /// The number of records for each patient.
 const VISITS: usize = 3;
 
@@ -74,11 +76,13 @@ pub struct Table {
 
 impl Table {
     pub fn write(&self, folder: &Path) {
-        let mut text = String::from("patient_id,name,sex,stage,glucose\n");
+        let mut text = String::from("patient_id,name,sex,creatinine,glucose\n");
         for visit in 0..self.patients * VISITS {
             let number = visit / VISITS;
             let more = if self.tampered && visit == 1 { "0" } else { "" };
-            text += &format!("P{number:04},王某{number},男,m{number},{}.1{more}\n", 4 + visit % 9);
+            let creatinine = FIRST_CREATININE + number;
+            let glucose = 4 + visit % 9;
+            text += &format!("P{number:04},王某{number},男,{creatinine},{glucose}.1{more}\n");
         }
         fs::write(folder.join("data/visits.csv"), text).unwrap();
     }
