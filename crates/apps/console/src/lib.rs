@@ -32,7 +32,6 @@
 //! | `reasons` | why it refuses, in plain words |
 //! | `records` | records of the ledger for which the API has no resource |
 //! | `pages` | the pages, one file for each subject |
-//! | [`desk`] | pages for files on this machine, without a node |
 
 mod actor;
 mod documents;

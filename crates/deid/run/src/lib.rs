@@ -5,7 +5,7 @@
 //! - [`Run::new`] sets up a run from a plan and a user's options.
 //! - [`deidentify()`] makes a release with its receipt and report, and [`verify()`] checks one.
 //! - [`scan_extract()`] and [`assess()`] describe data without changing it; [`fingerprint()`] binds
-//! it on a   ledger.
+//!   it on a ledger.
 //! - `pipeline` has the stages of a run, one in each file.
 //! - [`formats`] lists the formats, with a file for each. `tables.rs` releases tables, and
 //!   `records.rs` all others.

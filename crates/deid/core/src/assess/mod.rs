@@ -313,7 +313,7 @@ impl Part {
         class_of(self.quasi_identifiers.iter().map(|c| cell(*c)))
     }
 
-    /// Adds a record whose [patient](person) and [classes](classes) are known. The classes are
+    /// Adds a record whose [patient](person) and [classes] are known. The classes are
     /// those before and after the plan.
     #[inline]
     pub fn row_of_classes<'a>(

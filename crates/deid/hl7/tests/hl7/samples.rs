@@ -34,8 +34,9 @@ fn fields_that_no_rule_changes_leave_byte_for_byte() {
         for line in bytes.split_inclusive(|byte| matches!(byte, b'\r' | b'\n')) {
             let text = line.trim_ascii_end();
             let mut fields: Vec<&[u8]> = text.split(|byte| *byte == b'|').collect();
-            if text.starts_with(b"PID|") && fields.len() > 5 {
-                fields[5] = b"";
+            if text.starts_with(b"PID|") && fields.len() > 5 && !fields[5].is_empty() {
+                // The name is required, so it becomes the explicit null.
+                fields[5] = b"\"\"";
             }
             expected.extend(fields.join(&b'|'));
             expected.extend(&line[text.len()..]);

@@ -2,7 +2,7 @@
 //!
 //! Classes follow from the registered schema, which includes the steward's corrections, so owner
 //! and auditor derive the same ones. Unmapped data count as every class. A change to the mapping
-//! changes releases: see [`RULES`](medveil_deid_core::receipt::RULES).
+//! changes releases: see [`ENGINE`](medveil_deid_core::receipt::ENGINE).
 
 pub(crate) mod columns;
 pub(crate) mod corrections;

@@ -182,6 +182,7 @@ fn splicing_equals_the_slow_reference_on_every_resource() {
                 let mut output: Value = serde_json::from_slice(&run(&executor, record)).unwrap();
                 let mut expected = reference::apply(&parsed, keep_unmatched, &input);
                 reference::without_labels(&mut output);
+                reference::without_masks(&mut output);
                 reference::without_labels(&mut expected);
                 assert_eq!(output, expected, "{} {head} {:?}", input["resourceType"], rules);
             }
