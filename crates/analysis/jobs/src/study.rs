@@ -83,7 +83,6 @@ impl Query {
     ///
     /// # Errors
     /// They are too many, or one cannot be part of a study.
-    #[doc(hidden)]
     pub fn followed_by(mut self, further: &[Query]) -> Result<Query, JobError> {
         let first = self.keys();
         for mut own in further.iter().map(Query::keys) {
@@ -154,7 +153,6 @@ impl Query {
 impl Answer {
     /// Explains one of the [doubts](Answer::doubts) to a reviewer, with the analyses of a study
     /// that raise it.
-    #[doc(hidden)]
     pub fn explain(&self, doubt: Doubt) -> Words {
         let first = doubt != Doubt::Partial && self.first_doubts.contains(&doubt);
         let further = self.analyses.iter().map(|analysis| match analysis {
@@ -200,7 +198,13 @@ impl Analysis {
 /// The reason to print for an analysis that has no answer. Any other error ends the study.
 pub(crate) fn refusal(error: JobError) -> Result<Words, JobError> {
     let cause = if let JobError::At { error, .. } = &error { error } else { &error };
-    if !matches!(cause, JobError::Disclosure(_) | JobError::Singular | JobError::Question { .. }) {
+    if !matches!(
+        cause,
+        JobError::Disclosure(_)
+            | JobError::Doubted(_)
+            | JobError::Singular
+            | JobError::Question { .. }
+    ) {
         return Err(error);
     }
     let Words { en, zh } = error.to_message().into();

@@ -26,6 +26,7 @@
 //! assert_eq!(Language::En.say("done", "已完成"), "done");
 //! ```
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 
 /// A language of the product.
@@ -87,7 +88,9 @@ impl Language {
 }
 
 /// A sentence in both languages. `Text<String>` is a sentence that is made at run time.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, BorshSerialize, BorshDeserialize,
+)]
 pub struct Text<S = &'static str> {
     /// English.
     pub en: S,
@@ -100,13 +103,11 @@ pub type Words = Text<String>;
 
 impl<S> Text<S> {
     /// A text from its English and its Chinese.
-    #[doc(hidden)]
     pub const fn new(en: S, zh: S) -> Self {
         Self { en, zh }
     }
 
     /// Keeps one language, and drops the other.
-    #[doc(hidden)]
     pub fn into_language(self, language: Language) -> S {
         match language {
             Language::En => self.en,
@@ -136,13 +137,11 @@ impl From<Text> for Words {
 }
 
 /// [`Words`] from two strings.
-#[doc(hidden)]
 pub fn words(en: impl Into<String>, zh: impl Into<String>) -> Words {
     Words { en: en.into(), zh: zh.into() }
 }
 
 /// Formats [`Words`]. Positional arguments serve both languages, and are evaluated for each.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! words {
     ($en:literal, $zh:literal $(, $argument:expr)* $(,)?) => {

@@ -190,19 +190,16 @@ impl Engine {
     }
 
     /// Asks all members for a block now, and for one a second during the next three seconds.
-    #[doc(hidden)]
     pub fn wake(&self) {
         self.activity.requested.notify_one();
     }
 
     /// Whether no block is due, because the chain is idle.
-    #[doc(hidden)]
     pub fn is_resting(&self) -> bool {
         self.activity.rest.ends(SystemTime::now()).is_some()
     }
 
     /// The votes that this node has seen.
-    #[doc(hidden)]
     pub fn turnout(&self) -> Turnout {
         self.activity.turnout.lock().clone()
     }
@@ -250,7 +247,7 @@ fn run(
     snapshot: Option<Snapshot>,
     activity: Arc<Activity>,
 ) {
-    let Config { chain, directory, listen, any_source_address: _, threads } = config;
+    let Config { chain, directory, listen, threads } = config;
     let runtime = tokio::Config::new()
         .with_storage_directory(directory)
         .with_worker_threads(threads.max(1))

@@ -58,9 +58,6 @@ pub use reading::{At, History, Period, Reading, Statement, Until};
 pub use subject::{Form, Subject, SubjectError, Value};
 pub use words::Words;
 
-// The name in version 0.1, for programs written against it.
-pub use error::ReadError as Refused;
-
 use medveil_chain::{Claim, Evidence, StateProof, ValidatorSet};
 use medveil_ledger::{Genesis, state::validators::Validator};
 use reading::Fact;
@@ -110,7 +107,6 @@ pub fn chain_genesis(genesis: &Genesis) -> Result<medveil_chain::Genesis, String
 ///
 /// # Errors
 /// Fails for seats that the ledger's rules refuse.
-#[doc(hidden)]
 pub fn validator_set(validators: &[Validator]) -> Result<ValidatorSet, String> {
     let public_key = |Validator { key, .. }: &Validator| {
         medveil_chain::public_key(&key.0).map_err(|error| format!("validator key `{key}`: {error}"))

@@ -12,6 +12,7 @@ use std::{
     path::Path,
 };
 
+use medveil_errors::phrase;
 use medveil_ledger::{AccountId, PublicKey, SigningKey, Suite};
 use medveil_vault::keys::{Passphrase, is_locked, unlock};
 use serde::{Deserialize, Deserializer};
@@ -233,7 +234,6 @@ impl KeyFile {
     }
 
     /// The seed of the key that votes and connects; `None` for a key of another kind.
-    #[doc(hidden)]
     pub fn expose_node_seed(&self) -> Option<&[u8; 32]> {
         (self.kind == Kind::Node).then_some(&*self.secret)
     }
@@ -279,7 +279,6 @@ impl KeyFileError {
 const MAX_BYTES: u64 = 8192;
 
 /// Reads a file that only its owner may read, and unlocks it if necessary.
-#[doc(hidden)]
 pub fn read_text(path: &Path) -> Result<Zeroizing<String>, Refusal> {
     let mut bytes = read_private(path)?;
     if is_locked(&bytes) {
@@ -290,7 +289,7 @@ pub fn read_text(path: &Path) -> Result<Zeroizing<String>, Refusal> {
     }
     match std::str::from_utf8(&bytes) {
         Ok(text) => Ok(Zeroizing::new(text.to_owned())),
-        Err(_) => Err(Refusal::file(path, "is no text")),
+        Err(_) => Err(Refusal::file(path, phrase!("is no text", "不是文本文件"))),
     }
 }
 
@@ -318,17 +317,16 @@ pub(crate) fn first_line(
     let Some(bytes) = bytes else { return Ok(None) };
     let line = bytes.split(|byte| matches!(byte, b'\r' | b'\n')).next().unwrap_or_default();
     let named = file.map_or_else(|| variable.into(), Path::to_path_buf);
-    let text = std::str::from_utf8(line).map_err(|_| Refusal::file(&named, "is no text"))?;
+    let text = std::str::from_utf8(line)
+        .map_err(|_| Refusal::file(&named, phrase!("is no text", "不是文本文件")))?;
     Ok((!text.is_empty()).then(|| Zeroizing::new(text.to_owned())))
 }
 
 /// The passphrase of a locked key file; `None` if it is not locked.
-#[doc(hidden)]
 pub fn passphrase_of(path: &Path) -> Result<Option<Passphrase>, Refusal> {
     is_locked(&read_private(path)?).then(|| passphrase(path)).transpose()
 }
 
-#[doc(hidden)]
 pub fn passphrase(path: &Path) -> Result<Passphrase, Refusal> {
     let file = std::env::var_os("MEDVEIL_PASSPHRASE_FILE").map(std::path::PathBuf::from);
     let found = first_line(file.as_deref(), "MEDVEIL_PASSPHRASE")?;

@@ -2,60 +2,49 @@
 //!
 //! **Internal:** users reach it through `medveil-deid`.
 //!
-//! Each format has a crate on top of this one, and `medveil-run` runs them over files. Applications
-//! use the stable paths in `medveil-deid`. Items that are hidden from the documentation serve the
-//! other crates of the workspace, and may change.
+//! Each format has a crate on top of this one, and `medveil-run` runs them over files.
 //!
 //! | modules | subject |
 //! |---|---|
 //! | [`plan`], [`fhirpath`], [`action`], [`hierarchy`] | rules, and what they do to a value |
 //! | [`study`], [`file_keys`], [`codes`], [`linked_codes`], [`reidentify`] | keys and pseudonyms |
 //! | [`detect`], [`extract`], [`known_list`], [`decisions`] | what a run knows about its input |
-//! | `needs` | the variables that a study needs, and their precisions |
-//! | `rules` | which version of each behaviour a run follows |
-//! | `input` | reads lists and settings files, and finds columns |
-//! | `identity` | which identifiers belong to one patient |
+//! | [`needs`] | the variables that a study needs, and their precisions |
+//! | [`input`] | reads lists and settings files, and finds columns |
+//! | [`identity`] | which identifiers belong to one patient |
 //! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
 //! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
-//! | `account` | what finally became of the values of each variable |
-//! | `content` | counts of the results, concepts and texts that a release lacks |
+//! | [`account`] | what finally became of the values of each variable |
+//! | [`content`] | counts of the results, concepts and texts that a release lacks |
 //! | [`receipt`], [`merkle`] | the proof that binds input, plan and output |
 
 #[macro_use]
 mod macros;
 
-#[doc(hidden)]
 pub mod account;
 pub mod action;
-#[doc(hidden)]
 pub mod as_json;
 pub mod assess;
 pub mod codes;
-#[doc(hidden)]
 pub mod content;
 pub mod csv;
 pub mod decisions;
-#[doc(hidden)]
 pub mod delivery;
 pub mod detect;
 pub mod error;
 pub mod extract;
 pub mod fhirpath;
 pub mod file_keys;
-#[doc(hidden)]
 pub mod flat;
 pub mod hierarchy;
-#[doc(hidden)]
 pub mod identity;
 pub mod image_review;
-#[doc(hidden)]
 pub mod input;
 pub mod job;
 pub mod known_list;
 pub mod linked_codes;
 pub mod loss;
 pub mod merkle;
-#[doc(hidden)]
 pub mod needs;
 pub mod order;
 pub mod persons;
@@ -63,18 +52,13 @@ pub mod pipeline;
 pub mod plan;
 mod prf;
 pub mod receipt;
-#[doc(hidden)]
 pub mod record_set;
 pub mod reidentify;
-#[doc(hidden)]
 pub mod relabel;
 pub mod rounding;
-#[doc(hidden)]
-pub mod rules;
 mod sha256;
 mod sm3;
 pub mod study;
-#[doc(hidden)]
 pub mod text_issues;
 pub mod workload;
 

@@ -35,7 +35,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
-use crate::assess::{Measurement, Recipient};
+use crate::assess::Recipient;
 use crate::code::calendar::Date;
 use crate::codes::CodeTable;
 use crate::decisions::Decisions;
@@ -47,9 +47,9 @@ use crate::kind::Kind;
 use crate::known_list::KnownList;
 use crate::linked_codes::{LinkedPatients, UsedCodes};
 use crate::needs::UnmetNeeds;
+use crate::plan::Plan;
 pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
 use crate::record_set::RecordSet;
-use crate::rules::Recorded;
 use crate::utility::Task;
 use crate::workload::WorkloadTrial;
 
@@ -112,20 +112,17 @@ impl MasterKey {
     }
 
     /// Adds the steward's table of patients, which is secret and needed to repeat a run.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_roster(self, roster: Roster) -> Self {
         MasterKey { roster: Some(Arc::new(roster)), ..self }
     }
 
     /// Notes the key's file. The records of its studies are beside it.
-    #[doc(hidden)]
     #[must_use]
     pub fn stored_in(self, file: &Path) -> Self {
         MasterKey { file: Some(file.to_owned()), ..self }
     }
 
-    #[doc(hidden)]
     pub fn file(&self) -> Option<&Path> {
         self.file.as_deref()
     }
@@ -206,7 +203,8 @@ pub struct Study {
     roster: Option<Arc<Roster>>,
     patients: Option<Arc<PatientIndex>>,
     crosswalk: Option<Arc<Crosswalk>>,
-    recorded: Recorded,
+    precedent: Precedent,
+    tables_as_stored: Option<bool>,
     common_days: Arc<BTreeSet<String>>,
     record_place: Option<RecordPlace>,
     register: Option<Sealed>,
@@ -214,7 +212,6 @@ pub struct Study {
     recipient: Recipient,
     handover: Arc<Mutex<Handover>>,
     delivery_terms: Arc<DeliveryTerms>,
-    measurement: Arc<Mutex<Option<Measurement>>>,
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
     unmet_needs: UnmetNeeds,
@@ -223,9 +220,7 @@ pub struct Study {
 }
 
 /// Who gets a study's releases and why, in the steward's words. Only reports read it.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Handover {
     pub recipient: Option<String>,
     pub purpose: Option<String>,
@@ -238,7 +233,6 @@ impl Handover {
 }
 
 /// Where the record of a study's choices is kept.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct RecordPlace {
     /// The record lies beside this file.
@@ -277,7 +271,8 @@ impl Study {
             roster: key.roster.clone(),
             patients: key.roster.as_deref().map(listed),
             crosswalk: None,
-            recorded: Recorded::default(),
+            precedent: Precedent::default(),
+            tables_as_stored: None,
             common_days: Arc::default(),
             record_place: None,
             register: None,
@@ -286,7 +281,6 @@ impl Study {
             recipient: Recipient::default(),
             handover: Arc::default(),
             unmet_needs: UnmetNeeds::default(),
-            measurement: Arc::default(),
             workload: None,
             image_review: None,
             is_registered: false,
@@ -300,7 +294,7 @@ impl Study {
         Study { decisions, ..self }
     }
 
-    /// Gives a run the schema of its input. Only a plan with `infer` uses it.
+    /// Gives a run the schema of its input.
     #[must_use]
     pub fn with_extract(self, extract: impl Into<Arc<Extract>>) -> Self {
         Study { extract: Some(extract.into()), ..self }
@@ -318,29 +312,14 @@ impl Study {
         Study { recipient, ..self }
     }
 
-    #[doc(hidden)]
     pub fn recipient(&self) -> Recipient {
         self.recipient
     }
 
-    /// A copy of the last run's measurement for `Document::new`, whose published arguments have no
-    /// other place for it. All other code uses the measurement that the run returns.
-    #[doc(hidden)]
-    pub fn measurement(&self) -> Option<Measurement> {
-        self.measurement.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    #[doc(hidden)]
-    pub fn set_measurement(&self, measurement: Option<Measurement>) {
-        *self.measurement.lock().unwrap_or_else(PoisonError::into_inner) = measurement;
-    }
-
-    #[doc(hidden)]
     pub fn handover(&self) -> Handover {
         self.handover.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    #[doc(hidden)]
     pub fn set_handover(&self, handover: Handover) {
         *self.handover.lock().unwrap_or_else(PoisonError::into_inner) = handover;
     }
@@ -363,13 +342,11 @@ impl Study {
     }
 
     /// States whether the study's id is the label of a dataset that was registered under its key.
-    #[doc(hidden)]
     #[must_use]
     pub fn registered(self, is_registered: bool) -> Self {
         Study { is_registered, ..self }
     }
 
-    #[doc(hidden)]
     pub fn is_registered(&self) -> bool {
         self.is_registered
     }
@@ -434,7 +411,6 @@ impl Study {
     }
 
     /// Sets whether date shifts follow from the patients' linked codes.
-    #[doc(hidden)]
     #[must_use]
     pub fn sharing_shifts(self, shares_shifts: bool) -> Self {
         Study { shares_shifts, ..self }
@@ -442,7 +418,7 @@ impl Study {
 
     /// The linked codes, if date shifts follow from them.
     pub(crate) fn shift_codes(&self) -> Option<&Arc<CodeTable>> {
-        self.codes.as_ref().filter(|_| self.shares_shifts)
+        self.codes.as_ref().filter(|_| self.shares_shifts && !self.precedent.local_shifts)
     }
 
     pub(crate) fn used_codes(&self) -> &Arc<UsedCodes> {
@@ -491,7 +467,6 @@ impl Study {
 }
 
 /// Patient identity.
-#[doc(hidden)]
 impl Study {
     #[must_use]
     pub fn with_patients(self, index: PatientIndex) -> Self {
@@ -530,12 +505,18 @@ impl Study {
 
     #[must_use]
     pub fn following(mut self, precedent: Precedent) -> Self {
-        self.recorded.precedent = precedent;
+        self.precedent = precedent;
         self
     }
 
     pub fn precedent(&self) -> Precedent {
-        self.recorded.precedent
+        self.precedent
+    }
+
+    /// Whether a run links a patient's numbers across issuers and formats. The consortium's
+    /// pseudonyms are computed from the plain numbers.
+    pub fn links_numbers(&self, plan: &Plan) -> bool {
+        !self.precedent.unlinked && !plan.links()
     }
 
     #[must_use]
@@ -558,44 +539,30 @@ impl Study {
         self.record_place.as_ref()
     }
 
-    /// Refuses rules that list identifiers, unless an earlier version's run is only repeated.
+    /// Refuses rules that list identifiers, because the receipt publishes the plan.
     #[must_use]
     pub fn for_receipt(self) -> Self {
-        Study { publishes_plan: !self.recorded.allows_listed_identifiers(), ..self }
+        Study { publishes_plan: true, ..self }
     }
 
     pub(crate) fn publishes_plan(&self) -> bool {
         self.publishes_plan
     }
 
-    pub(crate) fn repeating(self, recorded: Recorded) -> Self {
-        Study { recorded, ..self }
-    }
-
-    pub(crate) fn recorded(&self) -> Recorded {
-        self.recorded
-    }
-
     /// Notes for the receipt whether the run reads tables as they are stored.
     #[must_use]
     pub fn reading_tables_as_stored(mut self, as_stored: bool) -> Self {
-        self.recorded.tables_as_stored = Some(as_stored);
+        self.tables_as_stored = Some(as_stored);
         self
     }
 
     /// Whether the run read its tables as they are stored, if its receipt tells.
     pub fn reads_tables_as_stored(&self) -> Option<bool> {
-        self.recorded.tables_as_stored
-    }
-
-    /// Whether local recoding hides omitted entries and keeps births before events.
-    pub fn recodes_omissions_and_births(&self) -> bool {
-        self.recorded.recodes_omissions_and_births()
+        self.tables_as_stored
     }
 }
 
 /// [Deliveries](crate::delivery).
-#[doc(hidden)]
 impl Study {
     /// Makes a run the delivery after the one that left this register. The first gets an empty one.
     #[must_use]
@@ -682,7 +649,6 @@ enum Positions {
 }
 
 impl NoiseKey {
-    #[doc(hidden)]
     pub fn file(&self) -> &str {
         &self.file
     }
@@ -697,7 +663,6 @@ impl NoiseKey {
     }
 
     /// Like [`at`](Self::at), for a part that is too large for a list.
-    #[doc(hidden)]
     pub fn of_selected(self, first: u64, records: Arc<RecordSet>) -> Self {
         NoiseKey { first, positions: Some(Positions::Selected(records)), ..self }
     }
@@ -749,7 +714,6 @@ impl NoiseKey {
     }
 
     /// Like [`records`](Self::records), but a record is made only when it is used.
-    #[doc(hidden)]
     pub fn lazy_records<'a>(&'a self, first: u64, leaves: &'a [[u8; 32]]) -> LazyRecords<'a> {
         let batches = leaves.chunks(LazyRecords::BATCH).map(|_| OnceCell::new()).collect();
         LazyRecords { noise: self, first, leaves, batches }
@@ -757,7 +721,6 @@ impl NoiseKey {
 }
 
 /// The random choices for consecutive records, by row. Most plans need those of few records.
-#[doc(hidden)]
 pub struct LazyRecords<'a> {
     noise: &'a NoiseKey,
     first: u64,
@@ -796,7 +759,6 @@ impl<'a> std::ops::Index<usize> for LazyRecords<'a> {
 
 /// Makes the keys of the [random streams](Record::rng) of several records at once, if this machine
 /// can do that faster than one by one.
-#[doc(hidden)]
 pub fn prepare<'a>(records: impl Iterator<Item = &'a Record<'a>>) {
     let mut records = records.peekable();
     let Some(prf) =
@@ -824,7 +786,6 @@ pub struct Record<'a> {
 
 impl Record<'_> {
     /// The record's leaf in the Merkle tree of the input.
-    #[doc(hidden)]
     pub fn leaf(&self) -> &[u8; 32] {
         &self.leaf
     }
@@ -841,7 +802,6 @@ impl Record<'_> {
     }
 
     /// The file of the record, and its index there.
-    #[doc(hidden)]
     #[inline]
     pub fn origin(&self) -> (Arc<str>, u64) {
         (Arc::clone(&self.noise.file), self.index)

@@ -28,7 +28,6 @@ pub struct WorkloadTrial {
 
 /// The results of a workload on one table.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct TableWorkload {
     /// The analyses that ran.
     #[serde(flatten)]
@@ -67,7 +66,6 @@ impl WorkloadTrial {
 
     /// Samples the `rows` of a block that starts at record `first`. `cell` returns the raw and the
     /// released value in a row and column.
-    #[doc(hidden)]
     pub fn add<'a>(
         &self,
         findings: &[&ColumnFinding],
@@ -121,7 +119,7 @@ impl WorkloadTrial {
     }
 
     /// Describes the first task that ran on no table.
-    pub fn failure(&self) -> Option<String> {
+    pub fn failure(&self) -> Option<Message> {
         let state = self.state();
         self.tasks.iter().enumerate().find_map(|(index, task)| {
             let reason = match (state.outcomes.get(&index), &named_columns(task)[..]) {
@@ -138,19 +136,15 @@ impl WorkloadTrial {
                     Message::from(Words { en: names.join("` and `"), zh: names.join("`、`") })
                 ),
             };
-            Some(
-                message!(
-                    reason,
-                    "workload task {}: {reason}",
-                    "第 {} 项分析任务：{reason}",
-                    index + 1
-                )
-                .into(),
-            )
+            Some(message!(
+                reason,
+                "workload task {}: {reason}",
+                "第 {} 项分析任务：{reason}",
+                index + 1
+            ))
         })
     }
 
-    #[doc(hidden)]
     pub fn results(&self) -> BTreeMap<String, TableWorkload> {
         self.state().results.clone()
     }

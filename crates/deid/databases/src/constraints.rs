@@ -3,6 +3,7 @@
 //! `SQLForeignKeys` would serve every database, but `odbc-api` cannot pass it null arguments, and
 //! the drivers of PostgreSQL and MariaDB find nothing for empty ones.
 
+use medveil_errors::Message;
 use medveil_schema::Constraints;
 use odbc_api::{Cursor as _, CursorRow, Error as OdbcError, IntoParameter as _};
 
@@ -19,12 +20,12 @@ impl Database {
     /// # Errors
     /// The error of the database. It may end the transaction, so read the tables first.
     pub fn constraints(&self, query: &Query, all: &[Query]) -> Result<Constraints, DatabaseError> {
-        let mut constraints = Constraints::default();
-        constraints.table = query.name().to_owned();
+        let mut constraints =
+            Constraints { table: query.name().to_owned(), ..Constraints::default() };
         let Some(table) = query.table.as_deref() else { return Ok(constraints) };
         let rows = self.key_columns(table);
         for [column, schema, parent, referenced] in
-            rows.map_err(|error| self.fault(&error, query.name(), query.text()))?
+            rows.map_err(|error| self.fault(&error, Message::verbatim(query.name()), query.text()))?
         {
             let find = |name: &str| {
                 let is_named = |table: &String| table.eq_ignore_ascii_case(name);

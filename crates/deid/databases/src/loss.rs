@@ -8,7 +8,6 @@ use medveil_errors::{Message, message, phrase};
 
 /// The unreadable cells of one column. They are read as null.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Loss {
     pub table: String,
     pub column: String,
@@ -49,7 +48,7 @@ impl AcceptedLoss {
         Some(())
     }
 
-    pub(crate) fn covers(&self, loss: &Loss) -> bool {
+    fn covers(&self, loss: &Loss) -> bool {
         self.0.get(&loss.name()).is_some_and(|most| loss.cells <= *most)
     }
 

@@ -48,7 +48,6 @@ pub struct Executor {
     /// The maximum number of bytes that a compressed data set, or compressed pixels, may have.
     pub(crate) limit: usize,
     kept: KeptIdentifiers,
-    withholds_documents: bool,
     /// The number of objects with a PDF or another document that the plan does not keep.
     lost_documents: AtomicU64,
     pub(crate) pixel_counts: Mutex<PixelCounts>,
@@ -134,9 +133,6 @@ impl Executor {
     pub fn new(plan: &Plan, study: &Study, limit: usize) -> Result<Executor, PlanFault> {
         Ok(Executor {
             kept: KeptIdentifiers::default(),
-            withholds_documents: medveil_deid_core::rules::Rules::of_plan(plan)
-                .records
-                .judges_content,
             lost_documents: AtomicU64::new(0),
             pixel_counts: Mutex::default(),
             rules: Rules::new(plan, study, false)?,
@@ -157,8 +153,7 @@ impl Executor {
         self.kept.names()
     }
 
-    /// The number of encapsulated documents that were withheld or emptied since the last call.
-    #[doc(hidden)]
+    /// The number of encapsulated documents that were withheld since the last call.
     pub fn take_lost_documents(&self) -> u64 {
         self.lost_documents.swap(0, Ordering::Relaxed)
     }
@@ -178,7 +173,6 @@ impl Executor {
     /// [unpooled](Plan::prepare_unpooled), so a recoder must follow.
     /// It gets the released date of the study as one more value, and puts the label of the
     /// patient's first age in its place.
-    #[doc(hidden)]
     pub fn rebind(
         &mut self,
         plan: &Plan,
@@ -190,13 +184,11 @@ impl Executor {
     }
 
     /// Sets the receiver of the rows of all later images.
-    #[doc(hidden)]
     pub fn set_sink(&mut self, sink: Option<Sink>) {
         self.sink = sink;
     }
 
     /// Sets what compares the values of all later records before and after their labels.
-    #[doc(hidden)]
     pub fn set_amendments(&mut self, amendments: Arc<Amendments>) {
         self.amendments = Some(amendments);
     }
@@ -210,7 +202,6 @@ impl Executor {
     }
 
     /// Sets the labels of the visits in all later images.
-    #[doc(hidden)]
     pub fn set_labeller(&mut self, labeller: Labeller) {
         self.labeller = Some(labeller);
     }
@@ -274,10 +265,8 @@ impl Executor {
         if set.element(ENCAPSULATED_DOCUMENT).is_some() && !self.rules.keeps(ENCAPSULATED_DOCUMENT)
         {
             self.lost_documents.fetch_add(1, Ordering::Relaxed);
-            if self.withholds_documents {
-                scratch.tally.dropped += 1;
-                return Ok(Outcome::Dropped);
-            }
+            scratch.tally.dropped += 1;
+            return Ok(Outcome::Dropped);
         }
         if let Some(reason) = self.rules.claims.no_faces.then(|| faces::judge(&set)).flatten() {
             scratch.tally.withheld += 1;
@@ -367,7 +356,7 @@ impl Executor {
             }
         }
         if let Some(sink) = &self.sink {
-            sink(&flat::rows(&set, keys, &out.bytes, &facts, self.rules.converts_ages));
+            sink(&flat::rows(&set, keys, &out.bytes, &facts));
         }
         self.kept.observe(&set, &out.bytes, frame.encoding);
         let person = Person {

@@ -1,6 +1,6 @@
 //! De-identification of DICOM images.
 //!
-//! **Internal:** users reach it through `medveil-clinical`.
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
 //! A data set is read in place. The [`profile`] of the standard gives the meaning and the treatment
 //! of each attribute, and the rules of the plan override it. The data set is copied with the new
@@ -47,7 +47,6 @@ mod cover;
 mod dates;
 mod devices;
 mod element;
-#[doc(hidden)]
 pub mod exchange;
 mod faces;
 mod facts;
@@ -92,14 +91,12 @@ mod walk;
 pub use clean::{Executor, Outcome, Released, Scratch};
 pub use fault::{Fault, FilesError, ImageError, PlanFault, RuleFault};
 pub use files::{Done, FORMAT, Image, Reason, Terms, deidentify, dry_run, hash};
-#[doc(hidden)]
 pub use identity::link;
 pub use inspection::PixelCounts;
 pub use part10::is_image;
 pub use people::spec;
 pub use pixels::Withheld;
 pub use place::{Place, PlaceError};
-#[doc(hidden)]
 pub use reading::read_patient;
 pub use reading::{attributes, patient, people_in};
 pub use recode::{Recoder, recoded_attributes};

@@ -11,18 +11,9 @@ use crate::scan;
 
 type Found = Vec<(Kind, String)>;
 
-/// The names, numbers and addresses in a resource or Bundle.
+/// The names, numbers and addresses in a resource or Bundle. Of a Bundle's many numbers, only those
+/// of people, their visits and their insurance are collected.
 pub(super) fn named(record: &str) -> Found {
-    let (bytes, mut found) = (record.as_bytes(), Vec::new());
-    look(Node { bytes, at: scan::space(bytes, 0) }, "", 0, &mut found);
-    found.sort_unstable();
-    found.dedup();
-    found
-}
-
-/// Like [`named`]. Of a Bundle's many numbers, only those of people, their visits and their
-/// insurance are collected.
-pub(super) fn named_by_resource(record: &str) -> Found {
     let (bytes, mut found) = (record.as_bytes(), Vec::new());
     Node::resources(bytes, &mut |ty, resource| {
         let is_entry = resource.at > scan::space(bytes, 0);
@@ -40,7 +31,6 @@ const NUMBERED: [&str; 7] =
 
 /// The id and the identifiers of each Patient in a record. `mentions` are the offsets of the string
 /// `"Patient"`. Where `resourceType` comes first, as it mostly does, only that resource is parsed.
-#[doc(hidden)]
 pub fn patients(record: &[u8], mentions: impl Iterator<Item = usize>) -> Vec<(String, Found)> {
     let starts = mentions.filter_map(|at| {
         let member = record[..at].trim_ascii_end().strip_suffix(b":")?.trim_ascii_end();
@@ -69,7 +59,6 @@ pub fn patients(record: &[u8], mentions: impl Iterator<Item = usize>) -> Vec<(St
 }
 
 /// The id of a RelatedPerson's patient, and the identifiers of that person.
-#[doc(hidden)]
 pub fn relative(bytes: &[u8]) -> Option<(String, Found)> {
     let (node, mut found) = (Node { bytes, at: scan::space(bytes, 0) }, Vec::new());
     look(node, "", 0, &mut found)?;

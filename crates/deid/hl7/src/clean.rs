@@ -57,14 +57,8 @@ pub struct Executor {
     labeller: Option<Labeller>,
     amendments: Option<Arc<Amendments>>,
     pub(crate) sink: Option<Sink>,
-    /// Whether recoding also removes the demographics among results.
-    protects_answers: bool,
     patients: Option<Arc<PatientIndex>>,
     repeats: Option<Repeats>,
-    /// Whether the lines of a report are cleaned as one text.
-    joins_lines: bool,
-    /// Whether a required field gets a constant when its value is removed.
-    fills_required: bool,
     /// Whether the lines around messages are written. They are only if no message is dropped or
     /// moved.
     keeps_batches: bool,
@@ -122,7 +116,6 @@ impl Executor {
         letters: Option<Letters>,
     ) -> Result<Executor, PlanFault> {
         let rules = Rules::new(plan, study, false)?;
-        let version = medveil_deid_core::rules::Rules::of_run(plan, study);
         let drops = |rule: &medveil_deid_core::plan::Rule| {
             rule.action.drops_records() && matches!(rule.matcher, Match::Kind(_) | Match::Hl7(_))
         };
@@ -136,11 +129,8 @@ impl Executor {
             amendments: None,
             labeller: None,
             sink: None,
-            protects_answers: version.hides_implied_values,
             patients: study.patients().cloned(),
-            repeats: version.resolves_identity.then(|| Repeats::new(plan)),
-            joins_lines: version.records.judges_content,
-            fills_required: version.records.guards_fields,
+            repeats: study.links_numbers(plan).then(|| Repeats::new(plan)),
             keeps_batches: !plan.shuffles() && !plan.rules.iter().any(drops),
             letters,
         })
@@ -160,13 +150,11 @@ impl Executor {
     }
 
     /// The kept fields in which a repeated identifier was pseudonymised since the last call.
-    #[doc(hidden)]
     pub fn take_repeats(&self) -> Vec<Place> {
         self.repeats.iter().flat_map(Repeats::take_fields).collect()
     }
 
     /// The medicine of the files that were released since the last call.
-    #[doc(hidden)]
     pub fn take_content(&self) -> ContentTally {
         std::mem::take(&mut self.content.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -183,7 +171,6 @@ impl Executor {
 
     /// Binds the actions again. If `is_recoded`, a patient's attributes are left
     /// [unpooled](Plan::prepare_unpooled), so a recoder must follow.
-    #[doc(hidden)]
     pub fn rebind(
         &mut self,
         plan: &Plan,
@@ -195,13 +182,11 @@ impl Executor {
     }
 
     /// Sets the receiver of the rows of all later files.
-    #[doc(hidden)]
     pub fn set_sink(&mut self, sink: Option<Sink>) {
         self.sink = sink;
     }
 
     /// Sets the labels of the visits in all later files. They need a sink, and may drop messages.
-    #[doc(hidden)]
     pub fn set_labeller(&mut self, labeller: Labeller) {
         (self.labeller, self.keeps_batches) = (Some(labeller), false);
     }
@@ -386,7 +371,6 @@ impl Executor {
                 &message.with_bytes(&out[start..]),
                 &scratch.flat.visits,
                 labeller,
-                self.fills_required,
             );
             self.amend(message, &out[start..], &new);
             out.splice(start.., new);

@@ -1,6 +1,6 @@
 //! De-identification of HL7 v2 messages.
 //!
-//! **Internal:** users reach it through `medveil-clinical`.
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
 //! A message is read in place. The [`model`] gives the meaning of each field, the rules of the plan
 //! decide its treatment, and the message is copied with the new values in place.
@@ -87,20 +87,16 @@ mod tally;
 pub use batch::check_batches;
 pub use clean::{Executor, Scratch};
 pub use fault::{Fault, FileError, MessageError, PlanFault, RuleFault};
-pub use file::{FORMAT, Outcome, Terms, deidentify, hash, hash_with};
-#[doc(hidden)]
+pub use file::{FORMAT, Outcome, Terms, deidentify, hash};
 pub use flat::read_patients;
-#[doc(hidden)]
 pub use identity::{link, link_new};
 pub use letters::Letters;
 pub use message::is_message;
-#[doc(hidden)]
 pub use named::new_people;
 pub use named::people;
 pub use people::spec;
 pub use place::{Place, PlaceError};
 pub use reading::{DecodedSegment, Reading};
-#[doc(hidden)]
 pub use recent::RecentSegments;
 pub use recode::{Recoder, recoded_attributes};
 pub use records::split;

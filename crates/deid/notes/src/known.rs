@@ -121,7 +121,6 @@ impl Known {
 
     /// Whether it is plain that a text has none of these values in any spelling. Preparing their
     /// search would cost more than cleaning a short text.
-    #[doc(hidden)]
     pub fn cannot_occur(values: &[(Kind, String)], text: &str) -> bool {
         // A reference such as `&#24352;` may stand for any character.
         if memchr::memchr(b'&', text.as_bytes()).is_some() {
@@ -134,7 +133,8 @@ impl Known {
         {
             return true;
         }
-        // Released plans skip these searches also in a text with traditional characters.
+        // Even with traditional characters, a text cannot hold a name of which it lacks every
+        // character, or a number with more digits than it has.
         values.iter().all(|(kind, value)| match kind {
             Kind::PersonName => value.chars().all(|c| is_han(c) && !text.contains(c)),
             _ => {

@@ -35,7 +35,7 @@
 //! | `chinese` | the bounds of Chinese names and organisations |
 //! | `known`, `needles` | identifiers that are known beforehand; the search for them |
 //! | [`model`], `token` | the trained model; the tokens that it reads |
-//! | `context`, `terms` | the rules of model 2; its lists of words, names and medical terms |
+//! | `context`, `terms` | rules on neighbouring words; lists of words, names and medical terms |
 //! | `informal`, `demographics`, `cues` | abbreviated dates and places; age, sex and the like |
 //! | `shorthand` | dates, people and hospitals in the telegraphic style of ward notes |
 //! | `facts` | the doses, scores, past ages and exposures that stay |
@@ -87,16 +87,11 @@ mod trie;
 pub mod vocabulary;
 mod word_table;
 
-pub use cleaner::Cleaner;
-#[doc(hidden)]
-pub use cleaner::Note;
+pub use cleaner::{Cleaner, Note, Scope};
 pub use context::{heading_kind, is_everyday_label, named_in_label};
-#[doc(hidden)]
 pub use coordinates::has_coordinates;
-#[doc(hidden)]
 pub use demographics::{DEMOGRAPHICS, concerns_relative, without_age_thresholds};
 pub use finding::{Finding, Layer};
-#[doc(hidden)]
 pub use informal::short_dates::Days;
 pub use known::Known;
 pub use language::{EnglishModel, LanguageModel};
@@ -104,7 +99,6 @@ pub use lexicon::COMMON_WORDS;
 pub use medveil_identifiers::kind::Kind;
 pub use model::Model;
 pub use reason::Reason;
-#[doc(hidden)]
 pub use record::find_mentions;
 pub use site::{SiteRuleError, SiteRules};
 pub use stand_in::{Key, StandIns, Surrogates, Tags};

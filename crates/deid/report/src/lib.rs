@@ -14,7 +14,6 @@
 //! `manifest` lists everything that leaves. `recoding` describes local recoding, and `variables`
 //! what is left of each variable. `needs` and `risks` arrange both for those who decide.
 
-use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{
     Assessment, Breach, Earlier, Evaluation, Joined, Measurement, Recipient, evaluate,
 };
@@ -53,7 +52,6 @@ mod treated;
 mod variables;
 mod warning;
 
-#[doc(hidden)]
 pub use conclusion::{
     Conclusion, Draft, NextStep, changed_analyses, excess_risk, excess_risk_of_deliveries,
     knowledge, of_hundred, percent_found,
@@ -62,15 +60,11 @@ pub use contact_sheet::{contact_sheet, image_preview};
 pub use document::Document;
 pub use grading::Grading;
 pub use lost::{lost_needs, unmet_needs};
-#[doc(hidden)]
 pub use manifest::{Manifest, ManifestColumn, ManifestEntry, Statement};
 pub use recoding::LocalRecoding;
 pub use search::SearchReport;
-#[doc(hidden)]
 pub use sharing::Sharing;
-#[doc(hidden)]
 pub use treated::{Treatment, treated_in};
-#[doc(hidden)]
 pub use variables::{VARIABLES_TITLE, describe_outcomes, mean_error};
 pub use warning::{IDENTIFIERS_REMOVED, Warning};
 
@@ -340,7 +334,6 @@ impl Report {
     }
 
     /// The warnings with this code, each with its file.
-    #[doc(hidden)]
     pub fn warnings<'a>(&'a self, code: &'a str) -> impl Iterator<Item = (&'a str, &'a Warning)> {
         let all = self
             .files
@@ -427,8 +420,7 @@ impl Verdict {
 }
 
 impl FileReport {
-    /// Gives a table the figures of the whole release, in place of an estimate of its own.
-    #[doc(hidden)]
+    /// Gives a table the figures of the whole release.
     pub fn adopt(&mut self, measurement: &Measurement) {
         let grade = measurement.stated_grade();
         let assessment = self.assessment.as_mut().filter(|table| table.identified.is_empty());
@@ -439,13 +431,11 @@ impl FileReport {
 
     /// Whether it is a file with released records. An entry without bytes stands for the patients
     /// of several files.
-    #[doc(hidden)]
     pub fn has_output(&self) -> bool {
         self.bytes_in > 0 && self.records_out > 0
     }
 
     /// Whether direct identifiers are released unchanged.
-    #[doc(hidden)]
     pub fn identifies(&self) -> bool {
         self.assessment
             .as_ref()
@@ -474,7 +464,7 @@ impl FileReport {
         let mut report = FileReport {
             warnings: warning::of_table(plan, outcome),
             assessment: Some(outcome.assessment.clone().with_identified_risk()),
-            reasons: evaluation.breaches.iter().map(|breach| with_advice(breach, &items)).collect(),
+            reasons: evaluation.breaches.iter().map(words_of).collect(),
             evaluation: Some(evaluation),
             loss,
             search: outcome.search.as_ref().and_then(SearchResult::found).map(Generalised::new),
@@ -580,36 +570,6 @@ impl Item {
             counts: done.counts,
         }
     }
-}
-
-/// A breach of a table, with advice that fits the treatment of its columns.
-fn with_advice(breach: &Breach, items: &[Item]) -> Words {
-    let mut words = words_of(breach);
-    if !matches!(breach, Breach::Found { .. }) {
-        return words;
-    }
-    let shifted = || items.iter().filter(|item| Change::of(&item.action) == Change::Shifted);
-    let dates: Vec<String> = shifted().map(|item| format!("`{}`", item.place)).collect();
-    if dates.is_empty() {
-        words.en += "; generalise or remove the dates, department or diagnosis, or release more \
-                     patients together";
-        words.zh += "；请泛化或删除日期、科室或诊断，或一次发布更多患者";
-        return words;
-    }
-    words.en += &format!(
-        "; shifted dates still show roughly when something happened: in a copy of the plan, give \
-         {} the action `redact`, or release more patients together",
-        dates.join(", ")
-    );
-    words.zh += &format!(
-        "；平移后的日期仍会透露大致时间：请复制方案并对 {} 使用 `redact`，或一次发布更多患者",
-        dates.join("、")
-    );
-    if shifted().any(|item| item.parameters["keep-time"] != false) {
-        words.en += "; if they have times of day, first try `shift-date = { keep-time = false }`";
-        words.zh += "；若日期含时刻，可先尝试 `shift-date = { keep-time = false }`";
-    }
-    words
 }
 
 /// A breach in both languages. A report states risks as percentages.

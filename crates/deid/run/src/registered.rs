@@ -1,4 +1,4 @@
-//! Gives the receipt of a registered dataset's study the root that the ledger has.
+//! What runs on registered datasets need: the ledger's root, and the labels of a past delivery.
 //!
 //! A run binds Parquet by value, so that every library's copy of a table has one root. A
 //! registration binds the stored types too, because an auditor rebuilds the file from them. So the
@@ -10,16 +10,19 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::job::{Job, Side};
-use medveil_deid_core::receipt::FileReceipt;
+use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::Study;
 use medveil_scratch::{Spool, Spooled};
-use medveil_table::{ParquetTable, Written};
+use medveil_table::register::Register;
+use medveil_table::{LocalRecoding, ParquetTable, Written};
 
 use crate::error::DatasetError;
 use crate::formats::Format;
 use crate::source::{Source, invalid, read_error};
 use crate::spool::SpoolFile;
+use crate::succession::earlier;
 
 /// The words in a receipt's `format`. They precede the zone, which runs to the end.
 const BY_VALUE: &str = ", by value";
@@ -29,13 +32,32 @@ const AS_REGISTERED: &str = ", by value, root as registered";
 ///
 /// # Errors
 /// The key's folder cannot be written.
-#[doc(hidden)]
 pub fn note_registration(key: &Path, label: &str, schema: &str) -> io::Result<()> {
     if !schema.contains(r#""format":"parquet"#) || is_noted(key, label) {
         return Ok(());
     }
     let mut list = OpenOptions::new().append(true).create(true).open(list_of(key))?;
     list.write_all(format!("{label}\n").as_bytes())
+}
+
+/// A register of the patients and labels that delivery `number` shows in its `folder`. The caller
+/// vouches for the files. Returns `None` if one is missing.
+pub fn import_delivery(
+    (folder, receipt): (&Path, &Receipt),
+    number: u64,
+    study: &Study,
+    job: &Job<'_>,
+) -> Option<Sealed> {
+    let class_size = LocalRecoding::frozen_class_size(&receipt.plan().ok()?);
+    if !receipt.files.iter().all(|file| folder.join(&file.path).exists()) {
+        return None;
+    }
+
+    // The earlier deliveries may have shown other labels.
+    let deliveries = u32::try_from(number).ok()?;
+    let mut register = Register { deliveries, has_other_labels: number > 1, ..Register::default() };
+    register.import(&earlier::read(folder, receipt, job), class_size);
+    Some(Sealed::new(study, &register))
 }
 
 /// Whether a dataset with Parquet tables was registered under this key and label.

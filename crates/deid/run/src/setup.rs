@@ -15,7 +15,6 @@ use medveil_deid_core::identity::Crosswalk;
 use medveil_deid_core::known_list::KnownListError;
 use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::{Plan, PlanError, builtin};
-use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Handover, MasterKey, RecordPlace, Study};
 use medveil_deid_core::utility::Task;
 use medveil_errors::Coded;
@@ -28,7 +27,6 @@ use crate::registered;
 
 /// The options of a run, as in `medveil deid`. All of them are optional.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct RunOptions {
     /// The key file, beside which the study's record is kept. Without one, a random key is used
     /// once and discarded.
@@ -46,7 +44,6 @@ pub struct RunOptions {
     /// Columns that local recoding must keep useful, or `NAME=PRECISION`.
     pub need: Vec<String>,
     /// The study's list of variables.
-    #[doc(hidden)]
     pub needs: Option<Needs>,
     /// Declarations that override schema inference.
     pub schema: Option<Schema>,
@@ -63,10 +60,8 @@ pub struct RunOptions {
     /// What the release is for. It is kept in the same way.
     pub purpose: Option<String>,
     /// What the study's exports hold. It is kept in the same way.
-    #[doc(hidden)]
     pub exports: Option<Exports>,
     /// The numbers or pseudonyms of patients who have withdrawn. They need a `key`.
-    #[doc(hidden)]
     pub withdrawn: Vec<String>,
     /// Analyses to compare before and after de-identification.
     pub workload: Vec<Task>,
@@ -80,7 +75,6 @@ pub struct RunOptions {
     pub earlier: Vec<PathBuf>,
     /// Makes the run a trial. It follows the study's record, but leaves its own choices in this
     /// file, for [`deliver_trial`](crate::deliver_trial).
-    #[doc(hidden)]
     pub trial: Option<PathBuf>,
 }
 
@@ -91,19 +85,11 @@ impl RunOptions {
         if self.subject.is_some() {
             plan.head.subject.clone_from(&self.subject);
         }
-        let plan = self.apply_needs(plan)?;
-        if (self.require_reviewed || self.require_confirmed) && !plan.infers_schema() {
-            return Err(SetupError::ReviewWithoutInference);
-        }
-        if self.schema.is_some() && !plan.infers_schema() {
-            return Err(SetupError::SchemaWithoutInference);
-        }
-        Ok(plan)
+        self.apply_needs(plan)
     }
 
     /// The earlier version of a built-in plan that its name means in this study. `None` if the
     /// study has used none, or if these options need a later one.
-    #[doc(hidden)]
     pub fn earlier_version(&self, newest: &Plan) -> Option<Plan> {
         let name = &newest.head.name;
         let study = self.study.as_deref().unwrap_or(name);
@@ -111,16 +97,14 @@ impl RunOptions {
             crate::study_record::plan_version(name, study, self.key.as_deref()?, &self.earlier)
                 .filter(|version| *version < newest.head.version)?;
         let plan = Plan::from_toml(builtin::text(&format!("{name}@{version}"))?).ok()?;
-        let links_numbers = self.patients.is_some() || self.crosswalk.is_some();
-        let plan = self.apply(plan).ok()?;
-        (!links_numbers || Rules::of_plan(&plan).resolves_identity).then_some(plan)
+        self.apply(plan).ok()
     }
 
     fn apply_needs(&self, plan: Plan) -> Result<Plan, SetupError> {
         let mut needs = self.needs.as_ref().or(plan.stated_needs()).cloned().unwrap_or_default();
         let mut names = Vec::new();
         for text in &self.need {
-            match needs.with_setting(text).filter(|_| Rules::of_plan(&plan).keeps_values_true) {
+            match needs.with_setting(text) {
                 Some(more) => needs = more,
                 None => names.push(text.clone()),
             }
@@ -218,20 +202,11 @@ impl Run {
 
 /// The reasons why a run cannot be set up.
 #[derive(Debug, thiserror::Error, Coded)]
-#[non_exhaustive]
 pub enum SetupError {
     /// Columns are needed, but the plan does not recode locally.
     #[error("--need: {0}")]
     #[coded(_0, "--need：{_0}")]
     Need(PlanError),
-    /// A schema is declared, but the plan would ignore it.
-    #[error("--schema needs a plan with an `infer` rule, such as a built-in or drafted plan")]
-    #[coded("schema.unused", "--schema 需要含 `infer` 规则的方案，如内置方案或方案草案")]
-    SchemaWithoutInference,
-    /// A review is required, but the plan asks no questions.
-    #[error("a review of columns needs a plan with an `infer` rule, such as a built-in plan")]
-    #[coded("schema.unused", "确认存疑的列需要含 `infer` 规则的方案，如内置方案")]
-    ReviewWithoutInference,
     /// The key file or its table of codes is unusable.
     #[error(transparent)]
     Key(#[from] KeyFileError),
@@ -249,7 +224,6 @@ pub enum SetupError {
     #[coded("run.random", "系统随机数生成器不可用（{}）", _0.to_string())]
     Random(getrandom::Error),
     /// The plan cannot serve the study's list of variables.
-    #[doc(hidden)]
     #[error("{0}")]
     #[coded(_0.clone())]
     Needs(medveil_errors::Message),
@@ -290,8 +264,6 @@ mod tests {
     #[test]
     fn options_that_the_plan_would_ignore_are_refused() {
         let error = |options| Run::new(plan("dicom-basic"), options).err();
-        let schema = RunOptions { schema: Some(Schema::default()), ..RunOptions::default() };
-        assert!(matches!(error(schema), Some(SetupError::SchemaWithoutInference)));
         let need = RunOptions { need: vec!["age".into()], ..RunOptions::default() };
         assert!(matches!(error(need), Some(SetupError::Need(_))));
     }

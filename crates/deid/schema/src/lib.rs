@@ -37,13 +37,12 @@
 //! | `sample`, `profile` | bounded samples of a table |
 //! | `header`, `text`, [`dates`] | read column names, words and dates |
 //! | `classifier`, `evidence` | weigh what each column is and how tables join; doubtful choices |
-//! | `frozen` | the guessing of rules versions 1 to 3, to repeat their releases |
 //! | `roles`, `stay` | who could know a column, and what it means in its table |
 //! | `clinical` | its data classes and clinical roles |
 //! | `drafting` | the entry points of all guessing; drafts of classes and clinical roles |
 //! | `standards`, `redcap`, `items` | known schemas; REDCap data dictionaries; lookup tables |
 //! | `constraints` | the keys that a database declares |
-//! | `infer`, `draft`, `keys` | the whole extract: declarations, keys and pseudonym spaces |
+//! | `infer`, `draft`, `keys`, `spaces` | the whole extract: declarations, keys and spaces |
 //! | `index`, `joins`, `common_dates`, `lifespans`, `period` | facts from all rows |
 //! | `parts` | profiles and indexes of partitions, and their merging |
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |
@@ -54,17 +53,14 @@ mod block_keys;
 mod block_patients;
 mod bloom_filter;
 mod classifier;
-#[doc(hidden)]
 pub mod clinical;
 mod common_dates;
 mod constraints;
 pub mod dates;
 mod draft;
-#[doc(hidden)]
 pub mod drafting;
 mod evidence;
 mod forms;
-mod frozen;
 mod gendered;
 mod header;
 mod hosts;
@@ -77,13 +73,10 @@ mod joins;
 mod journal;
 mod keys;
 mod lifespans;
-#[doc(hidden)]
 pub mod locator;
-#[doc(hidden)]
 pub mod meaning;
 mod model;
 mod note_days;
-#[doc(hidden)]
 pub mod parts;
 mod period;
 mod profile;
@@ -95,53 +88,33 @@ mod roles;
 mod sample;
 mod sampled;
 pub mod screen;
+mod spaces;
 mod spelling;
 mod standards;
 mod stay;
 mod text;
-#[doc(hidden)]
 pub mod variables;
 
-#[doc(hidden)]
 pub use common_dates::has_common_days;
 pub use constraints::Constraints;
-#[doc(hidden)]
 pub use evidence::{Assessment, Clue, Doubt, Topic};
-#[doc(hidden)]
 pub use forms::{Form, FormCounts};
-#[doc(hidden)]
 pub use gendered::has_gendered_word;
 pub use header::has_word;
 pub use identifiers::{Hit, Identifiers};
 pub use index::{Index, Indexer};
-#[doc(hidden)]
-pub use infer::Classifier;
 pub use infer::Inference;
 pub use joins::Join;
-#[doc(hidden)]
 pub use journal::{Journal, Lookups};
 pub use model::{Column, DatePrecision, Schema, SchemaError, Table, ValueType, table_name};
-#[doc(hidden)]
 pub use period::Period;
-#[doc(hidden)]
-pub use profile::FirstProfile;
-pub use profile::{Cells, Profile};
-#[doc(hidden)]
+pub use profile::{Cells, FirstProfile, Profile};
 pub use record_pages::{Page, PageStore};
-#[doc(hidden)]
 pub use records::{PatientRecord, PatientRecords};
-#[doc(hidden)]
 pub use redcap::is_dictionary_header;
-#[doc(hidden)]
 pub use renamed::{PSEUDONYM_LETTERS, without_pseudonym};
-#[doc(hidden)]
-pub use roles::ColumnRoles;
-pub use roles::{KnownAs, Role};
-#[doc(hidden)]
+pub use roles::{ColumnRoles, KnownAs, Role};
 pub use sampled::SampledColumn;
-#[doc(hidden)]
 pub use spelling::{header_family, header_key, match_headers};
-#[doc(hidden)]
 pub use stay::StayEnds;
-#[doc(hidden)]
 pub use text::is_snomed;

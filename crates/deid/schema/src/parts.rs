@@ -32,7 +32,6 @@ pub struct ProfilePart {
     items: Vec<Item>,
 }
 
-#[doc(hidden)]
 impl Profile {
     /// Starts at row `first` of a table with `total` rows.
     #[must_use]
@@ -71,7 +70,6 @@ pub struct IndexPart {
     links: GroupLinks,
 }
 
-#[doc(hidden)]
 impl Indexer {
     /// Adds the patients that a partition's links lead to.
     pub fn add_owners(&mut self, owners: Owners) {
@@ -90,10 +88,6 @@ impl Indexer {
             }
         }
         split
-    }
-
-    pub fn has_survey(&self) -> bool {
-        self.index.survey.is_some()
     }
 
     pub fn finds_implied_ages(&self) -> bool {
@@ -140,7 +134,6 @@ pub struct SharedIndex {
     identifiers: IdentifierShard,
 }
 
-#[doc(hidden)]
 impl Index {
     pub fn to_shared(&self) -> SharedIndex {
         let numbers = |(column, dates): (&String, &Vec<Date>)| {
@@ -242,7 +235,6 @@ impl IdentifierShard {
     }
 }
 
-#[doc(hidden)]
 impl Identifiers {
     /// Splits the values that were added or absorbed.
     pub fn split(&self, shards: usize) -> Vec<IdentifierShard> {

@@ -6,9 +6,9 @@ use medveil_detect::{answers, header_kind, hidden_identifier};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::{cell, pattern};
 
-#[doc(hidden)]
 pub use medveil_notes::has_coordinates;
 
+use crate::header::Header;
 use crate::model::{Column, ValueType};
 use crate::{dates, text};
 
@@ -55,7 +55,6 @@ pub fn stray(column: &Column, cell: &str, matters: impl Fn(&Kind) -> bool) -> Op
 }
 
 /// Like [`stray`], but only by a form that clinical terms and codes do not have by chance.
-#[doc(hidden)]
 pub fn certainly_stray(
     column: &Column,
     cell: &str,
@@ -132,7 +131,7 @@ fn has_street(value: &str) -> bool {
 
 /// The identifying kind that an item's name announces for its result: `Home ZIP code`.
 pub fn announced(item: &str) -> Option<Kind> {
-    let header = crate::frozen::header(item);
+    let header = Header::plain(item);
     let kind = header_kind(item).filter(|kind| {
         kind.class() == Class::DirectIdentifier
             || matches!(kind, Kind::BirthDate | Kind::Postcode | Kind::Age | Kind::Employer)
@@ -143,7 +142,6 @@ pub fn announced(item: &str) -> Option<Kind> {
 
 /// Whether an item announces an address only by the abbreviation that begins it. `RUE sensation`
 /// is about an arm, and `LAT view` about a radiograph.
-#[doc(hidden)]
 pub fn is_false_address(item: &str) -> bool {
     item.split_once(' ').is_some_and(|(first, rest)| {
         first.len() == 3
@@ -177,7 +175,6 @@ pub fn can_be(kind: Kind, result: &str) -> bool {
 
 /// Whether a cell is a range of round quantities, such as the dose `600-1200`. A telephone number
 /// of seven digits is rarely round in both halves.
-#[doc(hidden)]
 pub fn is_range(cell: &str) -> bool {
     let end = |digits: &str| {
         let is_plain = digits.len() <= 6 && !digits.starts_with('0');

@@ -7,7 +7,7 @@ use calamine::{
     Data, DataRef, ExcelDateTimeType, Ods, OdsError, Range, Reader, SheetType, SheetVisible, Xls,
     XlsError, XlsOptions, Xlsx, XlsxError,
 };
-use medveil_errors::term;
+use medveil_errors::phrase;
 use medveil_scratch::{Content, Spooled};
 
 use crate::error::{Fault, Place, SheetError, letters};
@@ -49,7 +49,6 @@ pub struct Table {
 }
 
 /// A [`Table`] whose text is encrypted if it is on the disk.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct SpooledTable {
     pub text: Spooled,
@@ -82,7 +81,6 @@ impl Workbook {
     ///
     /// # Errors
     /// Those of [`open`](Workbook::open).
-    #[doc(hidden)]
     pub fn open_content(open: &dyn Fn() -> io::Result<Content>) -> Result<Workbook, SheetError> {
         catch_panics(|| Workbook::read(open))
     }
@@ -156,7 +154,6 @@ impl Workbook {
     ///
     /// # Errors
     /// The first fault, with its cell.
-    #[doc(hidden)]
     pub fn spooled_table(&mut self, sheet: &Sheet) -> Result<Option<SpooledTable>, SheetError> {
         let (name, limit) = (&sheet.name, self.limit);
         let table = catch_panics(|| match &mut self.book {
@@ -328,18 +325,18 @@ fn of_xlsx(error: XlsxError) -> SheetError {
         XlsxError::Io(error) if error.kind() != io::ErrorKind::InvalidData => Fault::File(error),
         XlsxError::Password => Fault::Password,
         XlsxError::Io(_) | XlsxError::Zip(_) => {
-            Fault::Damaged(term("its compressed parts", "压缩数据有误"))
+            Fault::Damaged(phrase!("its compressed parts", "压缩数据有误"))
         }
         XlsxError::Xml(_)
         | XlsxError::XmlEof(_)
         | XlsxError::XmlAttr(_)
-        | XlsxError::Encoding(_) => Fault::Damaged("its XML"),
+        | XlsxError::Encoding(_) => Fault::Damaged(phrase!("its XML", "XML 有误")),
         XlsxError::FileNotFound(_)
         | XlsxError::RelationshipNotFound
         | XlsxError::WorksheetNotFound(_) => {
-            Fault::Damaged(term("a part is missing", "部分内容缺失"))
+            Fault::Damaged(phrase!("a part is missing", "部分内容缺失"))
         }
-        _ => Fault::Damaged(term("a cell or its position", "单元格或其位置有误")),
+        _ => Fault::Damaged(phrase!("a cell or its position", "单元格或其位置有误")),
     };
     fault.into()
 }
@@ -349,9 +346,9 @@ fn of_xls(error: XlsError) -> SheetError {
         XlsError::Io(error) if error.kind() != io::ErrorKind::UnexpectedEof => Fault::File(error),
         XlsError::Password => Fault::Password,
         XlsError::CellLimitExceeded { .. } => {
-            Fault::Damaged(term("cells are too far apart", "单元格相距过远"))
+            Fault::Damaged(phrase!("cells are too far apart", "单元格相距过远"))
         }
-        _ => Fault::Damaged(term("its records", "记录有误")),
+        _ => Fault::Damaged(phrase!("its records", "记录有误")),
     };
     fault.into()
 }
@@ -360,11 +357,11 @@ fn of_ods(error: OdsError) -> SheetError {
     let fault = match error {
         OdsError::Password => Fault::Password,
         OdsError::CellLimitExceeded { .. } => {
-            Fault::Damaged(term("cells are too far apart", "单元格相距过远"))
+            Fault::Damaged(phrase!("cells are too far apart", "单元格相距过远"))
         }
-        OdsError::Zip(_) => Fault::Damaged(term("its compressed parts", "压缩数据有误")),
-        OdsError::FileNotFound(_) => Fault::Damaged(term("a part is missing", "部分内容缺失")),
-        _ => Fault::Damaged("its XML"),
+        OdsError::Zip(_) => Fault::Damaged(phrase!("its compressed parts", "压缩数据有误")),
+        OdsError::FileNotFound(_) => Fault::Damaged(phrase!("a part is missing", "部分内容缺失")),
+        _ => Fault::Damaged(phrase!("its XML", "XML 有误")),
     };
     fault.into()
 }

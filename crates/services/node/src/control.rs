@@ -10,7 +10,8 @@ use std::{
     time::Duration,
 };
 
-use medveil_errors::{Language, phrase, recall};
+use medveil_engine::SnapshotError;
+use medveil_errors::{Message, phrase};
 use medveil_protocol::Voting;
 use medveil_words::Words;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -62,7 +63,6 @@ pub enum Response {
 }
 
 /// A request for [`Voters`].
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(tag = "command", rename_all = "kebab-case")]
 pub enum Poll {
@@ -73,7 +73,6 @@ pub enum Poll {
 }
 
 /// The answer to a [`Poll`].
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Voters {
     /// The key of the node that answers.
@@ -210,14 +209,23 @@ async fn snapshot(node: &Node, path: &Path) -> Response {
         }
         Err(error) => refused(&Refusal::Snapshot {
             path: path.display().to_string(),
-            error: match error {
-                medveil_engine::SnapshotError::State(cause) => {
-                    phrase!("the state cannot be read: {}", "无法读取账本状态：{}", recall(&cause))
-                        .into_string(Language::En)
-                }
-                other => other.to_string(),
-            },
+            error: snapshot_fault(error),
         }),
+    }
+}
+
+fn snapshot_fault(error: SnapshotError) -> Message {
+    match error {
+        SnapshotError::Timeout { seconds } => phrase!(
+            "the state cannot be read: no certified block arrived within {seconds} seconds; check \
+             with `medveil node status` that the node is connected and up to date, then try again",
+            "无法读取账本状态：{seconds} 秒内未收到已确认的区块；请用 `medveil node status` \
+             确认节点已连接并完成同步，然后重试"
+        ),
+        SnapshotError::State(cause) => {
+            phrase!("the state cannot be read: {cause}", "无法读取账本状态：{cause}")
+        }
+        other => Message::verbatim(other),
     }
 }
 
@@ -238,7 +246,6 @@ pub fn ask(folder: &Folder, request: &Request, timeout: Duration) -> Result<Resp
 ///
 /// # Errors
 /// Those of [`ask`].
-#[doc(hidden)]
 pub fn ask_voters(folder: &Folder, poll: Poll) -> Result<Option<Voters>, Refusal> {
     if let Ok(voters) = serde_json::from_value(exchange(folder, &poll, TIMEOUT + ROLL_CALL)?) {
         return Ok(voters);

@@ -13,9 +13,8 @@ use zeroize::Zeroizing;
 use crate::{Refusal, keys::read_text};
 
 /// The organisation's identity provider.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-#[non_exhaustive]
 pub struct OidcSettings {
     /// The provider's issuer identifier.
     pub issuer: SecureUrl,

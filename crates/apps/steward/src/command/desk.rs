@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use medveil_desk::{Options, serve_in_process, tools::Program};
+use medveil_desk::{Options, serve, tools::Program};
 use medveil_platform::desktop;
 
 use crate::args::DeskArgs;
@@ -30,7 +30,7 @@ pub fn run<E: Extension>(args: &DeskArgs, console: &Console) -> Result<(), Failu
         }
     };
     let port = args.port.unwrap_or(0);
-    serve_in_process(port, Arc::new(Program::new(program)), options::<E>(args, console)?, ready)
+    serve(port, Arc::new(Program::new(program)), options::<E>(args, console)?, ready)
         .map_err(|error| Failure::unusable(format!("127.0.0.1:{port}: {error}")))
 }
 
@@ -40,10 +40,12 @@ fn options<E: Extension>(args: &DeskArgs, console: &Console) -> Result<Options, 
         path.map(std::path::absolute).transpose().map_err(Failure::unusable)
     };
     let account = std::env::var_os("MEDVEIL_ACCOUNT").map(PathBuf::from);
-    let mut options = Options::default();
-    options.home = absolute(args.home.as_ref())?;
-    options.account = absolute(args.account.as_ref().or(account.as_ref()))?;
-    options.node.clone_from(&args.node);
+    let options = Options {
+        home: absolute(args.home.as_ref())?,
+        account: absolute(args.account.as_ref().or(account.as_ref()))?,
+        node: args.node.clone(),
+        ..Options::default()
+    };
     options.home.iter().try_for_each(std::fs::create_dir_all).map_err(Failure::unusable)?;
     match absolute(args.dir.as_ref())? {
         Some(dir) => E::with_node(options, dir, console),

@@ -9,9 +9,8 @@
 //! Only for models that the assessment does not measure, the figures of the search count. The
 //! search has counted every class.
 
-use medveil_errors::recall;
 use medveil_words::{Words, counted, words};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use super::diversity::COUNTED;
 use super::threshold::{Level, convention};
@@ -84,13 +83,6 @@ pub enum Breach {
         /// The plan's `average-risk`.
         limit: f64,
     },
-    /// A recipient who knows the values that the plan says would find too many persons.
-    Found {
-        /// The share of persons whom he would find by picking one of the possible matches.
-        measured: f64,
-        /// The plan's `max-risk`.
-        limit: f64,
-    },
     /// No generalisation satisfies every model.
     Unsatisfiable {
         /// The number of records that the search was allowed to suppress.
@@ -102,7 +94,10 @@ pub enum Breach {
         best: Option<u64>,
     },
     /// The table could not be searched.
-    NotSearched { reason: String },
+    NotSearched {
+        #[serde(serialize_with = "in_english")]
+        reason: Words,
+    },
 }
 
 /// The verdict on a table.
@@ -128,7 +123,6 @@ pub struct Evaluation {
 }
 
 /// Whether an assessment measures the model without a search.
-#[doc(hidden)]
 pub fn measured_in_one_pass(model: &Model) -> bool {
     match &model.kind {
         ModelKind::K(_) | ModelKind::MaxRisk(_) | ModelKind::AverageRisk(_) => true,
@@ -164,16 +158,8 @@ pub fn check(
     {
         breaches.push(Breach::Suppression { measured: assessment.suppressed(), limit });
     }
-    // Shifted dates and times of day reveal persons in ways that the classes do not show.
-    let found = assessment.found.as_ref().zip(privacy.max_risk).and_then(|(found, limit)| {
-        // Classes of exactly k add up to the limit, give or take a rounding error.
-        (found.guess > limit + 1e-9).then_some(Breach::Found { measured: found.guess, limit })
-    });
     // Without quasi-identifiers or records, there are no classes.
-    let Some(risk) = &assessment.after else {
-        breaches.extend(found);
-        return breaches;
-    };
+    let Some(risk) = &assessment.after else { return breaches };
     let models = breaches.len();
     if let Some(limit) = privacy.max_risk {
         let words = format!("max-risk={limit}");
@@ -186,7 +172,6 @@ pub fn check(
     for model in &privacy.models {
         breaches.extend(check_model(model, risk, search));
     }
-    breaches.extend(found);
     match search {
         Some(SearchResult::Nothing { allowed, records, best, .. }) => {
             breaches.push(Breach::Unsatisfiable {
@@ -304,7 +289,6 @@ pub fn evaluate(
 }
 
 /// The level of GB/T 42460-2023 that a table reaches with this recipient.
-#[doc(hidden)]
 pub fn level(assessment: &Assessment, model: ReleaseModel, recipient: &Recipient) -> Level {
     match &assessment.after {
         _ if !assessment.identified.is_empty() => Level::Identifying,
@@ -370,13 +354,6 @@ impl Breach {
                  allows {limit}",
                 "平均重标识风险为 {measured:.4}，方案允许的上限为 {limit}"
             ),
-            Breach::Found { measured, limit } => words!(
-                "a recipient who knows what the plan says would find {:.1} % of the persons; the \
-                 plan allows {:.1} %",
-                "掌握方案所述信息的接收方可找到 {:.1}% 的人，方案允许的上限为 {:.1}%",
-                measured * 100.0,
-                limit * 100.0
-            ),
             Breach::Unsatisfiable { allowed, records, best } => {
                 let Words { en, zh } = match best {
                     Some(best) => words!(
@@ -393,12 +370,15 @@ impl Breach {
                      {zh}"
                 )
             }
-            Breach::NotSearched { reason } => {
-                let zh = Words::from(recall(reason)).zh;
-                words!("no generalisation was searched for: {reason}", "未能搜索泛化方案：{zh}")
+            Breach::NotSearched { reason: Words { en, zh } } => {
+                words!("no generalisation was searched for: {en}", "未能搜索泛化方案：{zh}")
             }
         }
     }
+}
+
+fn in_english<S: Serializer>(words: &Words, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&words.en)
 }
 
 fn share(part: u64, of: u64) -> f64 {

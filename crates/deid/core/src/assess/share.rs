@@ -6,13 +6,11 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use super::found::Search;
 use super::sample::Sample;
 use super::{Assessor, Count, Side};
 
 /// The counts of a partition. Their size is bounded, like that of an assessor.
 #[derive(BorshSerialize, BorshDeserialize)]
-#[doc(hidden)]
 pub struct Share {
     records: u64,
     released: u64,
@@ -20,13 +18,11 @@ pub struct Share {
     suppressed: u64,
     before: Side,
     after: Side,
-    search: Option<Search>,
     sample: Sample,
 }
 
 impl Assessor {
     /// The counts so far, for the assessor of the whole table.
-    #[doc(hidden)]
     pub fn into_share(mut self) -> Share {
         for side in [&mut self.before, &mut self.after] {
             side.sensitive.flush();
@@ -34,15 +30,11 @@ impl Assessor {
                 groups.settle();
             }
         }
-        self.search.iter_mut().for_each(Search::sort_and_sample);
-        let Assessor {
-            records, released, empty, suppressed, before, after, search, sample, ..
-        } = self;
-        Share { records, released, empty, suppressed, before, after, search, sample }
+        let Assessor { records, released, empty, suppressed, before, after, sample, .. } = self;
+        Share { records, released, empty, suppressed, before, after, sample }
     }
 
     /// Adds the share of an assessor with the same specification. Shares must come in source order.
-    #[doc(hidden)]
     pub fn join(&mut self, share: Share) {
         self.records += share.records;
         self.released += share.released;
@@ -50,9 +42,6 @@ impl Assessor {
         self.suppressed += share.suppressed;
         self.before.join(share.before);
         self.after.join(share.after);
-        if let (Some(search), Some(theirs)) = (&mut self.search, share.search) {
-            search.join(theirs);
-        }
         self.sample.join(share.sample);
     }
 }

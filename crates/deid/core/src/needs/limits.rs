@@ -65,8 +65,7 @@ impl Obstacle {
     pub fn in_records(plan: &Plan, name: &str, need: &Precision) -> Vec<Option<Obstacle>> {
         let kinds = Kind::ALL.iter().filter(|kind| Fit::of(name, "", "", Some(**kind)).is_some());
         let obstacles = kinds.map(|kind| {
-            let mut column = Column::default();
-            column.kind = Some(*kind);
+            let column = Column { kind: Some(*kind), ..Column::default() };
             Obstacle::find(plan, &Table::default(), &column, need)
         });
         obstacles.collect()
@@ -105,7 +104,6 @@ impl Obstacle {
     }
 }
 
-#[doc(hidden)]
 impl Plan {
     /// The calendars that a study may ask of a plan without needs, the coarsest first.
     pub fn calendars(&self) -> Vec<Calendar> {
@@ -157,7 +155,7 @@ fn allows(plan: &Plan, calendar: Calendar) -> bool {
         (Change::Coarser, Some("month")) => matches!(calendar, Calendar::Season | Calendar::Month),
         (Change::Shifted, _) => {
             calendar == Calendar::Interval
-                || !plan.relies_on_shift() && plan.head.release_model != ReleaseModel::Public
+                || !plan.needs_secret_shifts() && plan.head.release_model != ReleaseModel::Public
         }
         _ => false,
     }

@@ -28,14 +28,12 @@ impl Builtin {
     }
 
     /// The digest of the plan. Only the first call reads it.
-    #[doc(hidden)]
     pub fn digest(&self) -> [u8; 32] {
         let version = VERSIONS.iter().find(|version| version.text == self.text);
         version.map_or_else(|| self.plan().digest(), |version| version.digests()[0])
     }
 
     /// Whether this is its digest, with or without the demand for a confirmed source dictionary.
-    #[doc(hidden)]
     pub fn has_digest(&self, digest: &[u8; 32]) -> bool {
         VERSIONS.iter().any(|it| it.text == self.text && it.digests().contains(digest))
     }
@@ -57,8 +55,7 @@ impl Version {
     fn digests(&self) -> &[[u8; 32]; 2] {
         self.digests.get_or_init(|| {
             let plan = self.plan();
-            let (own, strict) = (plan.digest(), plan.requiring_confirmed(true));
-            [own, if strict.requires_confirmed() { strict.digest() } else { own }]
+            [plan.digest(), plan.requiring_confirmed(true).digest()]
         })
     }
 }
@@ -101,7 +98,6 @@ pub fn of_digest(digest: &[u8; 32]) -> Option<Plan> {
 }
 
 /// The built-in plan of which this is the digest, or that of an earlier version.
-#[doc(hidden)]
 pub fn in_any_version(digest: &[u8; 32]) -> Option<&'static Builtin> {
     let version = VERSIONS.iter().find(|version| version.digests().contains(digest))?;
     all().find(|builtin| version.text.contains(&format!("\nname = \"{}\"\n", builtin.name)))
@@ -205,8 +201,7 @@ mod tests {
             for version in first..=builtin.plan().head.version {
                 let found = text(&format!("{}@{version}", builtin.name)).unwrap();
                 let plan = Plan::from_toml(found).unwrap();
-                assert_eq!((plan.head.version, plan.infers_schema()), (version, version >= 3));
-                assert_eq!(crate::rules::Rules::of_plan(&plan).version, version.max(2));
+                assert_eq!(plan.head.version, version);
             }
         }
         assert!(text("hipaa-safe-harbor@99").is_none());

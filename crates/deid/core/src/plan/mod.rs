@@ -31,7 +31,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use medveil_errors::{Coded, phrase};
+use medveil_errors::{Coded, Message, phrase};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -42,7 +42,6 @@ use crate::code::calendar::Date;
 pub use crate::code::calendar::Order as DateOrder;
 use crate::hierarchy::HierarchySpec;
 use crate::kind::{Class, Kind};
-use crate::rules;
 use crate::study::Suite;
 
 pub mod builtin;
@@ -52,7 +51,6 @@ mod images;
 pub mod microsoft;
 mod notes;
 mod parse;
-#[doc(hidden)]
 pub mod recoded;
 mod recoding;
 pub mod schema;
@@ -61,13 +59,10 @@ mod yaml;
 
 pub use case::{Case, Circumstance, Strength};
 pub use images::{BurnedIn, Clean, Images, Retain};
-pub(crate) use medveil_anonymity::suggest;
 pub use notes::{Notes, PathPart};
 pub use parse::PlanError;
 pub(crate) use parse::unknown_field_help;
-#[doc(hidden)]
 pub use recoding::LOCAL;
-#[doc(hidden)]
 pub use text_rules::TextRules;
 
 /// A plan (see the [module](self)).
@@ -180,7 +175,6 @@ pub struct Rule {
 }
 
 impl Rule {
-    #[doc(hidden)]
     pub fn infers(&self) -> bool {
         self.action.method().name == action::infer::METHOD.name
     }
@@ -357,13 +351,8 @@ impl Privacy {
 impl Plan {
     /// Reads a plan file in TOML or JSON, whatever its name and encoding.
     pub fn read(bytes: &[u8]) -> Result<Self, PlanError> {
-        let fault = |error: std::io::Error| PlanError {
-            line: 0,
-            column: 0,
-            message: error.to_message().into(),
-            help: None,
-        };
-        let text = crate::input::decode(bytes).map_err(fault)?;
+        let text =
+            crate::input::decode(bytes).map_err(|error| PlanError::new(error.to_message()))?;
         // No TOML begins with a brace.
         match text.trim_start().starts_with('{') {
             true => Plan::from_json(&text),
@@ -373,20 +362,12 @@ impl Plan {
 
     /// Reads the TOML form.
     pub fn from_toml(text: &str) -> Result<Self, PlanError> {
-        parse::from_toml(text)
-            .map(rules::without_implied_rules)
-            .map(Plan::with_own_text_model)
-            .map(rules::with_versioned_actions)
-            .and_then(Plan::with_own_needs)
+        parse::from_toml(text).map(Plan::with_text_rules).and_then(Plan::with_own_needs)
     }
 
     /// Reads the JSON form.
     pub fn from_json(text: &str) -> Result<Self, PlanError> {
-        parse::from_json(text)
-            .map(rules::without_implied_rules)
-            .map(Plan::with_own_text_model)
-            .map(rules::with_versioned_actions)
-            .and_then(Plan::with_own_needs)
+        parse::from_json(text).map(Plan::with_text_rules).and_then(Plan::with_own_needs)
     }
 
     /// The canonical form, with keys in byte order and without default parameters of actions.
@@ -455,55 +436,22 @@ impl Plan {
     }
 
     /// The rule that keeps a column of study content, if there is one.
-    #[doc(hidden)]
     pub fn content_rule(&self, name: &str) -> Option<usize> {
         let matches = |rule: &Rule| rule.infers() && rule.matcher.matches_column(name, None);
         let rule = self.rules.iter().position(matches)?;
         (self.rules[rule].action.parameters()["content"] == "keep").then_some(rule)
     }
 
-    /// Whether a run infers the schema of its input: the plan has a rule with the action `infer`,
-    /// and that does not state the rules of version 2.
-    pub fn infers_schema(&self) -> bool {
-        rules::infers_schema(rules::version(self))
-    }
-
     /// Whether the plan refuses a draft. A contract demands a confirmed source dictionary by naming
     /// such a plan.
-    #[doc(hidden)]
     pub fn requires_confirmed(&self) -> bool {
         self.rules.iter().any(|rule| rule.infers() && rule.action.parameters()["confirmed"] == true)
     }
 
-    /// The plan with or without that demand. It is unchanged if its rules know no drafts.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn requiring_confirmed(mut self, is_required: bool) -> Plan {
-        for rule in self.rules.iter_mut().filter(|rule| rule.infers()) {
-            if let Some(action) = action::infer::with_confirmed(&*rule.action, is_required) {
-                rule.action = action;
-            }
-        }
-        self
-    }
-
     /// The age that dates must not imply, if the plan pools the oldest in ages and in dates alike.
-    #[doc(hidden)]
     pub fn top_implied_age(&self) -> Option<f64> {
         let top = |kind| self.rules[self.rule_for_column("", Some(kind))?].action.top();
-        top(Kind::EventDate)
-            .and(top(Kind::Age))
-            .filter(|_| rules::Rules::of_plan(self).hides_implied_values)
-    }
-
-    /// The rules for named columns that match none of these columns, by index.
-    pub fn unused_column_rules(&self, columns: &[String]) -> Vec<usize> {
-        let unused = |rule: &Rule| {
-            matches!(rule.matcher, Match::Column(_))
-                && rule.need().is_none()
-                && !columns.iter().any(|name| rule.matcher.matches_column(name, None))
-        };
-        (0..self.rules.len()).filter(|i| unused(&self.rules[*i])).collect()
+        top(Kind::EventDate).and(top(Kind::Age))
     }
 
     /// The rules that matched nothing in a run, by index. Only rules for formats in the run count.
@@ -541,16 +489,15 @@ impl Plan {
 
     /// The rule or hierarchy that computes ages for a day before the year of the run, if there is
     /// one. It would miss persons who have joined the oldest since.
-    pub fn stale(&self, run: Date) -> Option<String> {
+    pub fn stale(&self, run: Date) -> Option<Message> {
         let is_earlier =
             |day: &str| Date::parse(day).is_some_and(|day| day.date.year() < run.year());
         let is_stale = |day| matches!(day, Some(AgeDay::Named(day)) if is_earlier(day));
         let rule = self.rules.iter().position(|rule| is_stale(rule.action.age_day()));
         let mut hierarchies = self.privacy.iter().flat_map(|privacy| &privacy.hierarchies);
         let hierarchy = hierarchies.find(|(_, spec)| is_stale(spec.age_day()));
-        rule.map(|rule| phrase!("rule {}", "第 {} 条规则", rule + 1).into()).or_else(|| {
-            hierarchy
-                .map(|(column, _)| phrase!("hierarchy of `{column}`", "`{column}` 泛化层次").into())
+        rule.map(|rule| phrase!("rule {}", "第 {} 条规则", rule + 1)).or_else(|| {
+            hierarchy.map(|(column, _)| phrase!("hierarchy of `{column}`", "`{column}` 泛化层次"))
         })
     }
 
@@ -572,7 +519,6 @@ impl Plan {
     }
 
     /// Whether a rule has the action `lookup`.
-    #[doc(hidden)]
     pub fn looks_up(&self) -> bool {
         self.rules.iter().any(|rule| rule.action.method().name == action::lookup::METHOD.name)
     }
@@ -630,7 +576,12 @@ mod tests {
             Plan::from_toml(&[head, &rule("age"), &rule("gluccose"), &rule("lab_*")].concat())
                 .unwrap();
         assert_eq!(
-            plan.unused_column_rules(&["age".into(), "glucose".into(), "lab_1".into()]),
+            plan.idle_rules(
+                &["age", "glucose", "lab_1"].map(|name| (name.into(), None)),
+                None,
+                None,
+                None
+            ),
             [1]
         );
     }
@@ -668,7 +619,8 @@ mod tests {
         };
         let stale = |action: &str, year| plan(action).stale(Date::new(year, 1, 1).unwrap());
         let named = "{ generalize = { to = \"year\", top = 90, as-of = \"2027-06-30\" } }";
-        assert_eq!((stale(named, 2027), stale(named, 2028)), (None, Some("rule 1".into())));
+        assert_eq!(stale(named, 2027), None);
+        assert_eq!(stale(named, 2028).unwrap().to_string(), "rule 1");
         assert_eq!(
             stale("{ generalize = { to = \"year\", top = 90 } }", 2040),
             None,
@@ -685,7 +637,7 @@ mod tests {
         let stale = |settings, year| births(settings).stale(Date::new(year, 12, 31).unwrap());
         let named = "top = 90, as-of = \"2026-06-30\"";
         assert_eq!(stale(named, 2026), None);
-        assert_eq!(stale(named, 2027).unwrap(), "hierarchy of `born`");
+        assert_eq!(stale(named, 2027).unwrap().to_string(), "hierarchy of `born`");
         assert_eq!(stale("top = 90", 2040), None, "it is the day of the run");
         assert!(births("top = 90").reckons_ages() && !births(named).reckons_ages());
     }

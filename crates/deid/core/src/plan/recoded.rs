@@ -9,9 +9,7 @@ use crate::action::{Action, AgeDay, GENERALIZE, ParameterError, Site, Transform}
 use crate::code::address::Level;
 use crate::kind::Kind;
 use crate::needs::{PlaceLevel, Precision};
-use crate::rules::Rules;
 
-#[doc(hidden)]
 impl Rule {
     /// Whether it applies only to variables that the study needs.
     pub fn is_conditional(&self) -> bool {
@@ -22,7 +20,6 @@ impl Rule {
     }
 }
 
-#[doc(hidden)]
 impl Plan {
     /// Whether a rule that matches a variable leaves it to the later rules.
     pub fn skips(&self, rule: &Rule, table: &str, name: &str, kind: Option<Kind>) -> bool {
@@ -70,7 +67,7 @@ impl Plan {
         name: &str,
         kind: Option<Kind>,
     ) -> Option<Category> {
-        if action.method() != GENERALIZE || !Rules::of_plan(self).keeps_values_true {
+        if action.method() != GENERALIZE {
             return None;
         }
         let (parameters, needs) = (action.parameters(), self.needs());

@@ -23,20 +23,18 @@ mod values;
 mod writer;
 
 use medveil_identifiers::kind::{Class, Kind};
-use medveil_notes::{Cleaner, Known, Tags};
+use medveil_notes::{Cleaner, Known, Scope, Tags};
 use roxmltree::Document;
 
 use self::writer::Writer;
-use crate::{DocumentError, Extracted, Reading, xml};
+use crate::{DocumentError, Extracted, xml};
 
 /// A parsed document.
 pub struct Cda<'a> {
     document: Document<'a>,
-    reading: Reading,
 }
 
 /// A non-empty value of a document.
-#[non_exhaustive]
 pub struct Field<'a> {
     /// The text.
     pub value: &'a str,
@@ -51,19 +49,15 @@ pub struct Field<'a> {
     /// Its index in [`ATTRIBUTES`], if it is the first value of that attribute.
     pub attribute: Option<usize>,
     /// Whether it is the result of an observation that asks for a demographic.
-    #[doc(hidden)]
     pub is_answer: bool,
     /// Whether it is the time at which a summary was generated from the record.
-    #[doc(hidden)]
     pub is_export_stamp: bool,
     /// Whether it is the time of the visit in which the document was written.
-    #[doc(hidden)]
     pub is_of_encounter: bool,
 }
 
 /// What a document says about people.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct People {
     /// The patient's numbers, those that last longest first.
     pub numbers: Vec<(Kind, String)>,
@@ -104,29 +98,21 @@ impl<'a> Cda<'a> {
         if kinds::name(root) != "ClinicalDocument" || writer::prefix(root) != Some("") {
             return Err(DocumentError::Unsupported("XML other than CDA Release 2"));
         }
-        Ok(Cda { document, reading: Reading::Current })
-    }
-
-    /// Chooses the version of the readers.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_reading(self, reading: Reading) -> Cda<'a> {
-        Cda { reading, ..self }
+        Ok(Cda { document })
     }
 
     /// Writes the document with the value that `decide` returns for each field; `None` removes it.
     /// Unknown elements and unreadable attachments are counted as omitted.
     pub fn rewrite(&self, decide: &mut dyn FnMut(&Field<'_>) -> Option<String>) -> Extracted {
-        Writer::new(decide, self.reading).document(self.document.root_element())
+        Writer::new(decide).document(self.document.root_element())
     }
 
     /// The body as plain text, for a document that is attached to another. Only the header tells
     /// whom it names, so these people are already replaced by tags. Dates are left to the caller.
-    #[doc(hidden)]
     pub fn to_cleaned_text(&self) -> Extracted {
         let (body, people) = (text::extract(self.document.root_element()), self.people());
         let known = Known::new(people.everybody.iter().map(|(kind, value)| (*kind, &**value)));
-        let cleaner = Cleaner::default().with_corrections(true).except_kinds(&[Kind::EventDate]);
+        let cleaner = Cleaner::of(Scope::Passage).except_kinds(&[Kind::EventDate]);
         let mut text = String::new();
         cleaner.clean(&body.text, &[&known], &Tags, &mut text);
         Extracted { text, ..body }

@@ -14,7 +14,6 @@ use crate::token::Sort;
 use crate::{Finding, Layer, Reason};
 
 /// The identifier that a heading announces. `Name` alone also heads lists of drugs and tests.
-#[doc(hidden)]
 pub fn heading_kind(heading: &str) -> Option<Kind> {
     let heading = heading.trim().trim_end_matches([':', '：', '#', '.', ' ']);
     if heading.len() > MAX_HEADING || heading.contains(char::is_numeric) {
@@ -112,7 +111,7 @@ impl Context<'_> {
 
     /// Cuts names and places at the ends of cells, and gives headings back.
     pub(crate) fn keep_cells_apart(&self, found: &mut Vec<Finding>) {
-        if !self.is_corrected || !self.text.contains('\t') {
+        if !self.is_passage() || !self.text.contains('\t') {
             return;
         }
         for whole in std::mem::take(found) {

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid_core::account::Amendments;
-use medveil_deid_core::assess::{Assessment, Measurement};
+use medveil_deid_core::assess::{Assessment, Measurement, required_class};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::{Knows, Privacy};
@@ -81,17 +81,23 @@ pub(super) struct ReleaseDetails {
 }
 
 impl<'a> Release<'a> {
-    pub(super) fn write(recoding: Recoding<'a>, folder: &'a Path) -> Result<Self, DatasetError> {
+    /// `least_class` raises the class size of a global search.
+    pub(super) fn write(
+        recoding: Recoding<'a>,
+        least_class: Option<u64>,
+        folder: &'a Path,
+    ) -> Result<Self, DatasetError> {
         let schema = recoding.bound.schema;
         let (request, model) = (&schema.request(), schema.extract.schema());
-        let mut review = FileReviewer::new(request.plan, &schema.extract);
-        let mut dictionary = DataDictionary::new(request.plan, model, request.language);
+        let mut review = FileReviewer::new(request.plan, request.study, &schema.extract);
+        let mut dictionary =
+            DataDictionary::new(request.plan, request.study, model, request.language);
         let mut listing = FileListing::new(schema.sources.files.len());
-        if recoding.unrehearsed_target.is_none() {
+        if recoding.unrehearsed_target.is_none() && !may_grow_classes(schema) {
             let stored = schema.sources.files.iter().flat_map(|source| &source.stored);
             stored.for_each(|table| table.free_when_written());
         }
-        let mut writer = ReleaseWriter::new(recoding, folder);
+        let mut writer = ReleaseWriter::new(recoding, least_class, folder);
         for at in writer.recoding.bound.tables.order() {
             let (mut report, mut receipt) = writer.write(at)?;
             report.warnings.extend(intake::misread_table(&schema.sources.files[at]));
@@ -99,10 +105,8 @@ impl<'a> Release<'a> {
             if let Some(table) = model.table(&receipt.path) {
                 let linker = writer.recoding.bound.tables.shared.linker();
                 let entries = linker.map_or(&[][..], |linker| linker.account(&receipt.path));
-                let account = writer.account.as_mut();
-                let variables =
-                    account.map(|all| all.add_table(table, entries, &mut report, &mut receipt));
-                dictionary.add(table, &receipt, &report, &variables.unwrap_or_default(), linker);
+                let variables = writer.account.add_table(table, entries, &mut report, &mut receipt);
+                dictionary.add(table, &receipt, &report, &variables);
             }
             listing.push(at, report, receipt);
         }
@@ -129,6 +133,32 @@ impl<'a> Release<'a> {
             && !self.formats_exceed_limit
             && risk.is_some_and(|(risk, target)| risk.exceeds(target))
     }
+
+    /// The class sizes with which a global search might meet the limit that this release exceeds.
+    pub(super) fn larger_classes(&self) -> Vec<u64> {
+        let exceeds = self.measurement.excess().is_some() && !self.formats_exceed_limit;
+        if !exceeds || !self.meets_models() || !may_grow_classes(self.schema) {
+            return Vec::new();
+        }
+        let required = self.schema.request().plan.privacy.as_ref().and_then(required_class);
+        required.map_or_else(Vec::new, |k| CLASS_FACTORS.map(|factor| factor * k).to_vec())
+    }
+
+    pub(super) fn meets_models(&self) -> bool {
+        self.reports.iter().all(|file| file.reasons.is_empty())
+    }
+}
+
+/// Each try writes the whole release, so there are only a few.
+const CLASS_FACTORS: [u64; 3] = [2, 4, 8];
+
+/// Whether the run has a global search that it can repeat. A cluster writes its parts only once.
+fn may_grow_classes(schema: &Schema<'_>) -> bool {
+    let plan = schema.request().plan;
+    crate::succession::recodes(plan)
+        && !plan.recodes_locally()
+        && Linker::limit(plan).is_some()
+        && crate::cluster::of(&schema.sources.files).is_none()
 }
 
 /// Whether patients must be followed over several tables, because the plan requires it or earlier
@@ -167,12 +197,12 @@ impl PatientTracking {
 /// A release while it is written.
 struct ReleaseWriter<'a> {
     recoding: Recoding<'a>,
+    least_class: Option<u64>,
     folder: &'a Path,
     tracking: PatientTracking,
     flattened: FlatRecords,
-    /// `None` before rules 6.
-    account: Option<Account<'a>>,
-    amendments: Option<Arc<Amendments>>,
+    account: Account<'a>,
+    amendments: Arc<Amendments>,
     revealing_notes: Option<RevealingNotes>,
     /// The columns of all tables, and the rules that matched them.
     columns: BTreeSet<(String, Option<Kind>)>,
@@ -183,7 +213,7 @@ struct ReleaseWriter<'a> {
 }
 
 impl<'a> ReleaseWriter<'a> {
-    fn new(mut recoding: Recoding<'a>, folder: &'a Path) -> Self {
+    fn new(mut recoding: Recoding<'a>, least_class: Option<u64>, folder: &'a Path) -> Self {
         let schema = recoding.bound.schema;
         let Request { plan, study, .. } = schema.request();
         let newcomers = recoding.succession.labelling().map(|all| all.labels.newcomers());
@@ -192,18 +222,17 @@ impl<'a> ReleaseWriter<'a> {
             Linker::new(plan, study).with_account(plan, newcomers.unwrap_or_default(), waiting);
         recoding.bound.tables.shared.replace_linker(Some(linker.on_threads(schema.job.threads)));
         recoding.succession.begin_writing(&schema.request(), &mut recoding.bound.tables.shared);
-        let has_account = schema.request().rules().keeps_values_true;
-        let flattens = schema.request().rules().follows_dictionary;
         let revealing_notes = recoding.local.as_ref().and_then(|local| {
             let (tables, labels) = (schema.extract.schema().tables(), recoding.labels.as_deref());
             RevealingNotes::find(&schema.request(), &schema.sources.files, tables, local, labels)
         });
         ReleaseWriter {
             revealing_notes,
-            flattened: if flattens { recoding.bound.formats.flatten() } else { Default::default() },
-            amendments: flattens.then(|| recoding.bound.formats.count_amendments(plan)),
-            account: has_account.then(|| Account::new(plan, schema.sources.files.len())),
+            flattened: recoding.bound.formats.flatten(),
+            amendments: recoding.bound.formats.count_amendments(plan),
+            account: Account::new(plan, schema.sources.files.len()),
             recoding,
+            least_class,
             folder,
             tracking: PatientTracking::new(&schema.request(), schema.sources.files.len()),
             columns: BTreeSet::new(),
@@ -230,7 +259,8 @@ impl<'a> ReleaseWriter<'a> {
             return Ok(self.add_records(request, at, source, changes));
         }
         let counted = self.tracking == PatientTracking::CountRecords;
-        let beside = TableContext { counted, ..bound.tables.beside(at, source) };
+        let least_class = self.least_class;
+        let beside = TableContext { counted, least_class, ..bound.tables.beside(at, source) };
         let protection = Protection {
             generalisation: local.as_mut().and_then(|all| all.take(&source.name)),
             ties: (self.tracking == PatientTracking::FollowPatients)
@@ -271,14 +301,12 @@ impl<'a> ReleaseWriter<'a> {
         let mut report = FileReport::of_table(&source.name, request.plan, &outcome);
         notices::excuse_unlisted(listed, &mut report);
         let withheld = request.study.extract().and_then(|it| it.withheld().get(&source.name));
-        if let Some(columns) = withheld.filter(|_| request.rules().follows_dictionary) {
+        if let Some(columns) = withheld {
             report.mark_not_granted(columns);
         }
         report.warnings.extend(intake::parts::warnings(source));
         report.warnings.extend(hidden.into_iter().map(|words| Warning { code: "hidden", words }));
-        if request.rules().tables.reports_table_notes {
-            report.warnings.extend(notes.into_iter().map(|words| Warning { code: "note", words }));
-        }
+        report.warnings.extend(notes.into_iter().map(|words| Warning { code: "note", words }));
         (report, tables::receipt(request.plan, source, &outcome))
     }
 
@@ -296,10 +324,7 @@ impl<'a> ReleaseWriter<'a> {
         self.details.dropped.insert(source.name.clone(), take(&mut changes.dropped_records));
         self.details.notes.insert(at, (source.name.clone(), take(&mut changes.notes)));
         self.details.image_origins.extend(changes.origins.take().unwrap_or_default());
-        if let Some(amendments) = &self.amendments {
-            let removes_dates = self.recoding.labels.as_ref().is_some_and(|it| it.removes_dates());
-            amendments.settle(request.plan, removes_dates, &mut changes.rules);
-        }
+        self.amendments.settle(&mut changes.rules);
         (changes.report(request.plan, source), changes.receipt(request.plan, source))
     }
 
@@ -319,7 +344,7 @@ impl<'a> ReleaseWriter<'a> {
         let limit = Linker::limit(request.plan)
             .filter(|_| flattened.has_formats() && !recodes_formats(request));
         let tables_meet_limit =
-            limit.is_some_and(|limit| linker.breakdown_while(limit, &|_| false).is_none());
+            limit.is_some_and(|limit| linker.breakdown(limit, &|_| false).is_none());
         let counted =
             flattened.measure(request.plan, labels.as_deref(), &mut linker, schema.job.threads)?;
         cleaned_texts::measure(&mut linker, request, &schema.sources.files, folder)?;
@@ -328,10 +353,10 @@ impl<'a> ReleaseWriter<'a> {
         // A consortium's limit is not the steward's to overrule.
         let is_overruled = !request.is_partial() && linker.meets_limit_as_overruled();
         let mut measurement = measurement::of_tables(&linker, request, &mut reports);
-        measurement.variables = self.account.map(|all| all.finish(&counted)).unwrap_or_default();
+        measurement.variables = self.account.finish(&counted);
         if flattened.has_formats() {
             measurement::add_flattened(&mut measurement, &schema.sources.files, &mut reports);
-        } else if request.rules().keeps_values_true {
+        } else {
             measurement::omit_survival_without_outcome(&mut measurement, schema.extract.schema());
         }
         add_run_warnings(schema, labels.as_deref(), self.revealing_notes, &mut reports);
@@ -387,9 +412,9 @@ fn add_run_warnings(
     revealing_notes: Option<RevealingNotes>,
     reports: &mut [FileReport],
 ) {
-    let plan = schema.request().plan;
+    let Request { plan, study, .. } = schema.request();
     let needs = notices::warnings(plan, &schema.extract, schema.sources, reports);
-    let shifts = crate::shifts::warning(plan, &schema.extract, reports);
+    let shifts = crate::shifts::warning(plan, study, &schema.extract, reports);
     if let Some(first) = reports.first_mut() {
         first.warnings.extend(revealing_notes.map(RevealingNotes::warning));
         first.warnings.extend(needs.into_iter().chain(shifts));

@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 /// A study, with its deliveries from the oldest.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StudyHistory {
     pub study: String,
     pub recipient: Option<String>,
@@ -23,7 +22,6 @@ pub struct StudyHistory {
 
 /// One delivery, and how it differs from the one before.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Delivery {
     pub number: u32,
     pub time: String,
@@ -98,20 +96,6 @@ impl Delivery {
 }
 
 impl StoredHistory {
-    /// The lowest version of the record that holds all this. Earlier programs drop what they do not
-    /// know, and can still continue a study without it.
-    pub(super) fn version(&self) -> u32 {
-        let has_risk =
-            self.entries.iter().flat_map(|entry| &entry.register).any(|own| own.has_risk);
-        if has_risk || self.exports.is_some() || self.withdrawn.is_some() {
-            3
-        } else if self.registers().is_empty() {
-            1
-        } else {
-            2
-        }
-    }
-
     pub(super) fn last_release(&self) -> Option<&str> {
         self.entries.last().map(|entry| &*entry.delivery.release)
     }

@@ -1,6 +1,4 @@
 //! Drafts the roles of columns from their headers.
-//!
-//! Rules 4 and earlier state no roles, and release with this draft. So the words are frozen.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +13,6 @@ use crate::stay::StayEnds;
 
 impl Schema {
     /// Proposes `known_as` and the roles of each column whose entry leaves them open.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_proposed_roles(mut self) -> Schema {
         let linked = self.tables.iter().filter(|table| table.link().is_some()).count();

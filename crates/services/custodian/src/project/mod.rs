@@ -20,6 +20,7 @@ mod copy;
 mod deletions;
 mod delivered;
 mod note;
+pub(crate) mod precedent;
 mod pseudonyms;
 pub(crate) mod register;
 pub(crate) mod removals;
@@ -29,7 +30,6 @@ pub(crate) mod withdrawn;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-#[doc(hidden)]
 pub use crate::losses::LOSSES;
 pub use copy::{Updated, delivery_in, update};
 pub use deletions::{Deletion, DeletionScope, deletions};
@@ -41,7 +41,6 @@ use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{ObjectRef, Outcome, ReleaseId, RequestId, Versioned};
 pub use note::{Note, WITHDRAWN};
-#[doc(hidden)]
 pub use withdrawn::deletion_list;
 
 use self::comparison::{Comparison, Contents, FormerLabels};

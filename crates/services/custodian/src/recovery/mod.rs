@@ -24,6 +24,9 @@ use crate::vault::Vault;
 /// The salt of a handle that was linked without its code. Its denials apply to every study.
 pub(crate) const UNKNOWN_SALT: Digest = Digest([0; 32]);
 
+/// The code under which a job waits for a release that a restore has lost.
+pub(crate) const LOST: &str = "custodian.release_lost";
+
 /// Patients, each with the handle and salt of a denial.
 pub(crate) type Objectors = BTreeMap<String, (AccountId, Digest)>;
 
@@ -45,7 +48,6 @@ pub(crate) const TABLES: &str = "
 
 /// What a custodian could not recover by itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Unrecovered {
     /// Handles that have a denial in force and are linked to no record.
     pub denials: Vec<AccountId>,
@@ -56,7 +58,6 @@ pub struct Unrecovered {
     /// The number of refusals that hold releases until a steward resolves them.
     pub unresolved_refusals: usize,
     /// The holds and steward's decisions that the ledger has anchors for, and the folder lacks.
-    #[doc(hidden)]
     pub lost_changes: Vec<LostChange>,
 }
 
@@ -133,6 +134,6 @@ impl Store {
 }
 
 /// The reason of a job that waits for a recovery.
-fn held(name: &str) -> Reason {
+pub(crate) fn held(name: &str) -> Reason {
     Reason::Held { name: name.to_owned() }
 }
