@@ -32,6 +32,16 @@ pub enum EnclaveError {
     #[error("the study has ended, and its data are destroyed")]
     #[coded("enclave.state", "研究已结束，数据已销毁")]
     Destroyed,
+    #[error(
+        "a withdrawal has not found its patient, who may be in this output; the host must correct \
+         or dismiss it with `medveil enclave withdraw`"
+    )]
+    #[coded(
+        "enclave.state",
+        "有撤回记录尚未对应到患者，本结果可能含有其数据；\
+         请托管方用 `medveil enclave withdraw` 更正或忽略该记录"
+    )]
+    Withdrawals,
     #[error("there is no run {0}")]
     #[coded("enclave.state", "没有第 {_0} 次运行")]
     NoRun(u32),

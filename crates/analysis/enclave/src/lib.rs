@@ -32,14 +32,15 @@ mod study;
 use std::collections::BTreeMap;
 
 pub use medveil_dummy::{Column, Link, Source, Table, Values, csv};
+pub use medveil_persons::register::{Finding, Register};
 pub use medveil_sandbox::{Interpreter, Outcome, Runtime, Sandbox, memory_folder};
 
 pub use crate::error::EnclaveError;
 pub use crate::key::HostKey;
 pub use crate::script::Script;
 pub use crate::study::{
-    Admission, Decision, Extract, Held, Member, Overview, Role, Run, RunView, SignedRun, Signing,
-    Status, Study, Submission, Withdrawal,
+    Admission, Decision, Extract, Held, Member, Overview, RegisterLock, Role, Run, RunView,
+    SignedRun, Signing, Status, Study, Submission, Withdrawal,
 };
 
 /// Texts by their relative paths.

@@ -241,7 +241,7 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// [default: from the study's record]
     #[arg(long, value_name = "KIND", value_parser = Exports::ALL.map(Exports::name))]
     pub exports: Option<String>,
-    /// Patients whom the recipient must delete: one number or pseudonym per line
+    /// Patients to leave out and list for deletion: one per line, by any number or pseudonym
     #[arg(long, value_name = "FILE", requires = "key")]
     pub withdrawn: Option<PathBuf>,
     /// Measure what an analysis loses, for the steward's report: target=COLUMN, associations,

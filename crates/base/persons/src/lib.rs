@@ -4,7 +4,8 @@
 //!
 //! [`Person::find`] collects a person's numbers from a [`Directory`], which a node keeps in its
 //! database and a study in memory. [`Spellings`] finds a number that was typed in another way, and
-//! a [`Comparison`] shows where one number may stand for two people.
+//! a [`Comparison`] shows where one number may stand for two people. The
+//! [`register`] of a study knows who has withdrawn from it.
 //!
 //! ```
 //! use medveil_persons::MemoryDirectory;
@@ -25,6 +26,7 @@ mod memory;
 mod number;
 mod overlap;
 mod person;
+pub mod register;
 mod roster;
 mod spellings;
 

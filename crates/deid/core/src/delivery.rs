@@ -3,14 +3,14 @@
 //! A run gets the study's *register* of patients, and leaves a new one. Whoever keeps the study,
 //! a steward's record or a custodian, only stores it, and always in sealed form.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use aes_siv::KeyInit;
 use aes_siv::siv::Aes256Siv;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_persons::register::Register;
 use medveil_words::Words;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
@@ -42,30 +42,23 @@ impl Exports {
     }
 }
 
-/// What the steward states about a study's patients. It changes no released record.
+/// What the steward states about a study's patients.
 #[derive(Clone, Default)]
 pub struct DeliveryTerms {
     pub exports: Option<Exports>,
-    /// The numbers or pseudonyms of the patients who have withdrawn.
-    pub withdrawn: BTreeSet<String>,
-    /// Those of them that the study's record lacked.
-    pub newly_withdrawn: BTreeSet<String>,
-    /// The earlier withdrawals that no longer hold.
-    pub reinstated: BTreeSet<String>,
+    /// The lines of the list of withdrawals.
+    pub list: Arc<[String]>,
+    /// Lists with the same occasion [correct each other](Register::enter).
+    pub occasion: u64,
+    /// Whether the register is kept, and so learns all numbers even if nobody has withdrawn.
+    pub remembers_numbers: bool,
+    /// Clones share it, so the caller of a run sees what its lines have found, even if it fails.
+    pub register: Arc<Mutex<Register>>,
 }
 
 impl DeliveryTerms {
-    /// Each line names a patient who has withdrawn, or after `+` one who consents again.
-    pub fn new(exports: Option<Exports>, lines: &[String]) -> DeliveryTerms {
-        let mut terms = DeliveryTerms { exports, ..DeliveryTerms::default() };
-        let lines = lines.iter().map(|line| line.trim().trim_matches('"'));
-        for line in lines.filter(|line| !line.is_empty()) {
-            match line.strip_prefix('+') {
-                Some(number) => terms.reinstated.insert(number.trim().to_owned()),
-                None => terms.withdrawn.insert(line.to_owned()),
-            };
-        }
-        terms
+    pub fn register(&self) -> MutexGuard<'_, Register> {
+        self.register.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -130,6 +123,11 @@ impl Sealed {
 
     pub fn from_bytes(bytes: Vec<u8>) -> Sealed {
         Sealed(Arc::new(bytes))
+    }
+
+    /// Whether it stands for the default value.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     pub fn as_bytes(&self) -> &[u8] {

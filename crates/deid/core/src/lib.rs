@@ -53,6 +53,7 @@ pub mod plan;
 mod prf;
 pub mod receipt;
 pub mod record_set;
+pub mod refusers;
 pub mod reidentify;
 pub mod relabel;
 pub mod rounding;

@@ -50,6 +50,7 @@ use crate::needs::UnmetNeeds;
 use crate::plan::Plan;
 pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
 use crate::record_set::RecordSet;
+use crate::refusers::Refusers;
 use crate::utility::Task;
 use crate::workload::WorkloadTrial;
 
@@ -212,6 +213,7 @@ pub struct Study {
     recipient: Recipient,
     handover: Arc<Mutex<Handover>>,
     delivery_terms: Arc<DeliveryTerms>,
+    refusers: Refusers,
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
     unmet_needs: UnmetNeeds,
@@ -277,6 +279,7 @@ impl Study {
             record_place: None,
             register: None,
             delivery_terms: Arc::default(),
+            refusers: Refusers::default(),
             publishes_plan: false,
             recipient: Recipient::default(),
             handover: Arc::default(),
@@ -590,6 +593,16 @@ impl Study {
 
     pub fn delivery_terms(&self) -> &DeliveryTerms {
         &self.delivery_terms
+    }
+
+    /// Makes a run leave out all records of these patients.
+    #[must_use]
+    pub fn without(self, refusers: Refusers) -> Self {
+        Study { refusers, ..self }
+    }
+
+    pub fn refusers(&self) -> &Refusers {
+        &self.refusers
     }
 }
 

@@ -12,6 +12,7 @@ use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::plan::{Invalid, Plan};
+use medveil_deid_core::refusers::Refusers;
 use medveil_deid_core::relabel::{Labeller, VisitLabels, is_waiting};
 use medveil_deid_core::study::{Record, Study};
 
@@ -43,6 +44,7 @@ pub struct Executor {
     plan_rules: usize,
     pub(crate) recoder: Option<Recoder>,
     labeller: Option<Labeller>,
+    refusers: Refusers,
     amendments: Option<Arc<Amendments>>,
     sink: Option<Sink>,
     /// The maximum number of bytes that a compressed data set, or compressed pixels, may have.
@@ -143,6 +145,7 @@ impl Executor {
             recoder: None,
             amendments: None,
             labeller: None,
+            refusers: study.refusers().clone(),
             sink: None,
             limit,
         })
@@ -309,7 +312,7 @@ impl Executor {
         let canonical = self.patients.as_ref().zip(mention.as_ref());
         let canonical = canonical.map(|(index, mention)| index.subject(mention).to_owned());
         let (subject, raw) = (canonical.clone().unwrap_or_else(|| set.subject()), people::of(&set));
-        if is_waiting(self.labeller.as_ref(), &subject) {
+        if self.refusers.contains(&subject) || is_waiting(self.labeller.as_ref(), &subject) {
             scratch.tally.dropped += 1;
             return Ok(Outcome::Dropped);
         }

@@ -10,6 +10,7 @@ use medveil_deid_core::content::{ContentKind, ContentTally};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::plan::Plan;
+use medveil_deid_core::refusers::Refusers;
 use medveil_deid_core::relabel::Labeller;
 use medveil_deid_core::study::Study;
 use medveil_notes::Known;
@@ -150,6 +151,7 @@ pub(crate) struct Review {
     /// `None` unless the run measures visits.
     pub(crate) flat: Option<Box<Flattener>>,
     pub(crate) labeller: Option<Labeller>,
+    pub(crate) refusers: Refusers,
 }
 
 impl Review {
@@ -177,6 +179,7 @@ impl Review {
             people: None,
             flat: None,
             labeller: None,
+            refusers: study.refusers().clone(),
             counts: ContentCounts::default(),
         }
     }

@@ -153,16 +153,27 @@ fn wording(concept: Option<Node<'_>>) -> [Cow<'_, str>; 2] {
 }
 
 impl<'a> Splicer<'a> {
-    /// The entries of the resources whose patients wait for a later delivery.
-    pub(crate) fn waiting(&mut self) -> Vec<usize> {
-        let labeller = self.work.review.labeller.clone();
-        let mut entries = Vec::new();
-        for number in (0..self.tape.resources.len()).filter(|_| labeller.is_some()) {
-            if self.find_patient_id(number as u32)
-                && is_waiting(labeller.as_ref(), &self.work.subject)
-            {
-                entries.push(self.tape.resources[number].entry as usize);
+    /// The entries of the resources whose patients have withdrawn, or wait for a later delivery.
+    pub(crate) fn held_back(&mut self) -> Vec<usize> {
+        let review = &self.work.review;
+        if review.labeller.is_none() && review.refusers.exclusion().is_none() {
+            return Vec::new();
+        }
+        let (mut entries, mut has_others) = (Vec::new(), false);
+        for number in 0..self.tape.resources.len() {
+            if !self.find_patient_id(number as u32) {
+                continue;
             }
+            let (review, patient) = (&self.work.review, &self.work.subject);
+            if review.refusers.contains(patient) || is_waiting(review.labeller.as_ref(), patient) {
+                entries.push(self.tape.resources[number].entry as usize);
+            } else {
+                has_others = true;
+            }
+        }
+        // The rest of their bundle, such as its drugs and doctors, tells of them too.
+        if !entries.is_empty() && !has_others {
+            entries = vec![0];
         }
         self.work.review.is_withheld |= entries.contains(&0);
         entries

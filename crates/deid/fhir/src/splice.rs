@@ -238,7 +238,7 @@ impl Splicer<'_> {
                 What::Null | What::Container { .. } => {}
             }
         }
-        for entry in self.unlisted()?.into_iter().chain(self.waiting()) {
+        for entry in self.unlisted()?.into_iter().chain(self.held_back()) {
             if entry == 0 {
                 return Ok(false);
             }

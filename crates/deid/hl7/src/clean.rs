@@ -15,6 +15,7 @@ use medveil_deid_core::flat::Sink;
 use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::plan::{Invalid, Match, Plan};
+use medveil_deid_core::refusers::Refusers;
 use medveil_deid_core::relabel::{Labeller, is_waiting};
 use medveil_deid_core::study::{Record, Study};
 
@@ -55,6 +56,7 @@ pub struct Executor {
     plan_rules: usize,
     recoder: Option<Recoder>,
     labeller: Option<Labeller>,
+    refusers: Refusers,
     amendments: Option<Arc<Amendments>>,
     pub(crate) sink: Option<Sink>,
     patients: Option<Arc<PatientIndex>>,
@@ -128,10 +130,13 @@ impl Executor {
             recoder: None,
             amendments: None,
             labeller: None,
+            refusers: study.refusers().clone(),
             sink: None,
             patients: study.patients().cloned(),
             repeats: study.links_numbers(plan).then(|| Repeats::new(plan)),
-            keeps_batches: !plan.shuffles() && !plan.rules.iter().any(drops),
+            keeps_batches: !plan.shuffles()
+                && !plan.rules.iter().any(drops)
+                && study.refusers().exclusion().is_none(),
             letters,
         })
     }
@@ -249,7 +254,8 @@ impl Executor {
         scratch.cache.effects.counts.clear();
         scratch.flat.segments.clear();
         self.read_patients(message, lines.iter().filter(is_patient), scratch);
-        if scratch.people.iter().any(|seen| is_waiting(self.labeller.as_ref(), &seen.id)) {
+        let mut patients = scratch.people.iter().map(|seen| &seen.id);
+        if patients.any(|id| self.refusers.contains(id) || is_waiting(self.labeller.as_ref(), id)) {
             return Ok(false);
         }
         if self.rules.actions.iter().any(|action| action.cleans_text) {

@@ -59,8 +59,9 @@ impl Study {
         Study { exports: Some(exports), ..self }
     }
 
-    /// Adds the number or pseudonym of a patient who has withdrawn. The record keeps it, and the
-    /// next release lists the patient for [deletion](Release::deletions).
+    /// Adds any number, or the pseudonym, of a patient who has withdrawn. The record keeps it. Each
+    /// release leaves the patient out, and the next lists them for [deletion](Release::deletions).
+    /// One that names nobody stops the release, until it is corrected or begins with `dismiss:`.
     #[must_use]
     pub fn with_withdrawal(mut self, patient: impl Into<String>) -> Study {
         self.withdrawn.push(patient.into());

@@ -8,10 +8,11 @@ use medveil_errors::Message;
 
 use crate::check::Question;
 use crate::error::DatasetError;
-use crate::identity;
+use crate::identity::files::CrosswalkFile;
 use crate::request::{Released, Request, RunOutcome};
 use crate::stage::Stage;
 use crate::study_record::StudyRecord;
+use crate::{identity, refusals};
 
 /// De-identifies all inputs into the folder `out`.
 ///
@@ -60,9 +61,26 @@ pub fn deidentify_and_approve(
     identity::check_plan(request)?;
     let crosswalk = identity::files::prepare(request, out, overwrite)?;
     let mut record = StudyRecord::open(request)?;
+    let outcome = release(request, (&mut record, crosswalk), (out, overwrite), job, approve);
+    if let Some(record) = record.as_ref().filter(|_| outcome.is_err())
+        && let Err(error) = record.keep_withdrawals(request)
+    {
+        // The steward must not believe that the next run knows them.
+        return Err(DatasetError::File { file: record.path(), error });
+    }
+    outcome
+}
+
+fn release(
+    request: &Request<'_>,
+    (record, crosswalk): (&mut Option<StudyRecord>, Option<CrosswalkFile<'_>>),
+    (out, overwrite): (&Path, bool),
+    job: &Job<'_>,
+    approve: &mut dyn FnMut(&RunOutcome, &Path) -> Result<(), Message>,
+) -> Result<RunOutcome, DatasetError> {
     let sources = crate::prepare::for_run(request, job)?;
     let stage = Stage::new(out, request.inputs, overwrite)?;
-    let mut outcome = match &mut record {
+    let mut outcome = match record {
         Some(record) => record.release(request, sources, &stage, job)?,
         None => crate::withhold::release_readable(request, sources, None, stage.path(), job)?,
     };
@@ -90,11 +108,14 @@ pub fn deidentify_and_approve(
         // back.
         codes.save().map_err(DatasetError::CodeTable)?;
     }
-    crosswalk.map(identity::files::CrosswalkFile::save).transpose()?;
+    crosswalk.map(CrosswalkFile::save).transpose()?;
     approve(&outcome, stage.path()).map_err(|reason| DatasetError::Undelivered { reason })?;
     match record {
         Some(record) => record.publish(request, stage, &mut outcome)?,
         None => stage.publish()?,
+    }
+    if let Some(first) = outcome.released.report.files.first_mut() {
+        first.warnings.extend(refusals::warnings(request));
     }
     Ok(outcome)
 }

@@ -202,6 +202,10 @@ pub enum DatasetError {
     /// The run cannot be its study's next delivery. The message names the study or its record.
     #[error(transparent)]
     Study(Message),
+    /// The release has a pseudonym that a withdrawal names. The register knows its patient now.
+    #[error("the export has a patient who has withdrawn under their pseudonym; run again")]
+    #[coded("study.withdrawn", "导出数据中有患者已按假名登记撤回；请重新运行")]
+    Returned,
     /// A receipt cannot be read.
     #[error("{file}: {error}")]
     #[coded(error.located(file))]

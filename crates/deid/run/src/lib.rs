@@ -14,6 +14,7 @@
 //! - `sheet` lets a person confirm the source dictionary; `source_dictionary` fits it to an export.
 //! - `kinds.rs` recognises columns from samples, and `limits.rs` bounds their number.
 //! - `identity` links the patients of all formats, and saves the crosswalk.
+//! - `refusals` finds the patients who have withdrawn.
 //! - `listing.rs` collects the entries of the files for report and receipt.
 //! - `anonymize.rs` generalises one table without a plan.
 //! - `intake` and `packing.rs` find and unpack the inputs, `prepare.rs` and `file_names.rs` name
@@ -70,6 +71,7 @@ mod receipt_path;
 mod recoding;
 mod record_store;
 mod records;
+mod refusals;
 mod registered;
 mod released_variables;
 mod request;
@@ -127,6 +129,7 @@ pub use needs::files::format_name as name_in_needs;
 pub use note_files::NOTE_FILES;
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
+pub use refusals::read_withdrawals;
 pub use registered::{import_delivery, note_registration};
 pub use released_variables::read_rows as read_variables;
 pub use request::{Figures, Released, Request, RunOutcome, Settled};
@@ -141,7 +144,7 @@ pub use source::{
 pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
 pub use stage::{Stage, StageError};
 pub use studies::layout::group_images_by_patient;
-pub use study_record::{Delivery, StudyHistory, deliver_trial, read_withdrawals, trial_delivery};
+pub use study_record::{Delivery, StudyHistory, deliver_trial, trial_delivery};
 pub use terms::file_keys;
 pub use verify::{Check, Rerun, Verification, verify};
 pub use withhold::ScannedInputs;

@@ -18,6 +18,7 @@ use medveil_deid_core::plan::{Plan, PlanError, builtin};
 use medveil_deid_core::study::{Handover, MasterKey, RecordPlace, Study};
 use medveil_deid_core::utility::Task;
 use medveil_errors::Coded;
+use medveil_persons::register::{Finding, Register};
 use medveil_schema::Schema;
 use zeroize::Zeroizing;
 
@@ -61,8 +62,10 @@ pub struct RunOptions {
     pub purpose: Option<String>,
     /// What the study's exports hold. It is kept in the same way.
     pub exports: Option<Exports>,
-    /// The numbers or pseudonyms of patients who have withdrawn. They need a `key`.
+    /// The lines of a list of patients who have withdrawn. The study's record keeps them.
     pub withdrawn: Vec<String>,
+    /// The numbers and withdrawals of a study without a key, whose caller keeps them.
+    pub register: Option<Register>,
     /// Analyses to compare before and after de-identification.
     pub workload: Vec<Task>,
     /// Collects the decisions of `clean-text`.
@@ -150,13 +153,20 @@ impl Run {
             .requiring_confirmation(options.require_confirmed);
         let place =
             options.key.clone().map(|key_file| RecordPlace { key_file, trial: options.trial });
+        let terms = DeliveryTerms {
+            exports: options.exports,
+            list: options.withdrawn.into(),
+            occasion: 0,
+            remembers_numbers: options.register.is_some(),
+            register: Arc::new(options.register.unwrap_or_default().into()),
+        };
         let study = Study::new(&key, id, plan.head.suite, options.seed)
             .in_year_of(unix_seconds)
             .registered(options.key.as_ref().is_some_and(|key| registered::is_noted(key, id)))
             .with_extract(declared.requiring_review(options.require_reviewed))
             .with_crosswalk(options.crosswalk.map(Crosswalk::new))
             .with_record_place(place)
-            .with_delivery_terms(DeliveryTerms::new(options.exports, &options.withdrawn))
+            .with_delivery_terms(terms)
             .with_recipient(options.recipient)
             .with_workload(options.workload)
             .reviewing_images(options.review_images)
@@ -192,6 +202,16 @@ impl Run {
             language,
             settled: const { &BTreeMap::new() },
         })
+    }
+
+    /// Whom each line of the study's withdrawals has found, after the run or its failure.
+    pub fn withdrawals(&self) -> Vec<Finding> {
+        self.study.delivery_terms().register().withdrawals.findings()
+    }
+
+    /// The [register](RunOptions::register), with what the run has added.
+    pub fn into_register(self) -> Register {
+        std::mem::take(&mut *self.study.delivery_terms().register())
     }
 
     /// The start of the run. Workers on other machines compute ages from it.

@@ -97,6 +97,7 @@ pub mod variables;
 
 pub use common_dates::has_common_days;
 pub use constraints::Constraints;
+pub use drafting::OwnColumns;
 pub use evidence::{Assessment, Clue, Doubt, Topic};
 pub use forms::{Form, FormCounts};
 pub use gendered::has_gendered_word;

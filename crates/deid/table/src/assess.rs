@@ -37,9 +37,8 @@ pub(super) fn assess(
     }
     let label = |r: usize, c: usize| done.first_age(r, c).unwrap_or(compared[c].cell(r)[1]);
     let after = classes(n, quasi_identifiers().map(|c| (0..n).map(move |r| label(r, *c))));
-    // Items that the study does not list are neither suppressed nor lost.
-    let unlisted = binding.unlisted_rows(rows);
-    for r in (0..n).filter(|r| !unlisted[*r]) {
+    let excluded = binding.excluded_rows(rows);
+    for r in (0..n).filter(|r| !excluded[*r]) {
         if done.empty[r] {
             part.empty_row();
             continue;

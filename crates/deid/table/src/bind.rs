@@ -13,6 +13,7 @@ use medveil_deid_core::identity::{Identifier, NumberColumn, PatientIndex};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::persons::SubjectColumn;
 use medveil_deid_core::plan::{Knows, Plan, Unmatched};
+use medveil_deid_core::refusers::Refusers;
 use medveil_deid_core::study::Study;
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{ColumnRoles, KnownAs, Role};
@@ -58,6 +59,7 @@ pub(crate) struct Binding {
     pub(super) model: Option<TableModel>,
     /// With a model, it checks kept columns in place of `watched`.
     pub(super) screen: Option<CellScreen>,
+    pub(super) refusers: Refusers,
     /// The run's patient index, with the kind of the numbers that this table has for its patients.
     index: Option<(Arc<PatientIndex>, Option<Kind>)>,
 }
@@ -210,6 +212,7 @@ impl Binding {
         };
         let mut binding = Binding {
             index: study.patients().cloned().zip(kind),
+            refusers: study.refusers().clone(),
             watched: WatchedContent::in_columns(plan, &columns),
             screen: model.as_ref().map(|_| CellScreen::new(plan, study, &columns)),
             model,

@@ -72,7 +72,7 @@ pub(super) fn transform(
     all_skipped.resize(rows.rows(), false);
     let mut done = TransformedBlock {
         columns: std::iter::repeat_with(|| None).take(width).collect(),
-        dropped: binding.unlisted_rows(rows),
+        dropped: binding.excluded_rows(rows),
         empty: empty_rows(rows, width, &all_skipped),
         skipped: all_skipped,
         counts: vec![Counts { kept: rows.rows() as u64, ..Counts::default() }; width],

@@ -4,15 +4,13 @@ use medveil_anonymity::fingerprint::{SEED, push, spread};
 use medveil_deid_core::assess::person;
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::kind::Kind;
+pub(super) use medveil_deid_core::refusers::IS_PERSON;
 
 use crate::bind::Binding;
 use crate::block::ColumnBlock;
 
 /// The fingerprint of an empty name.
 pub(super) const NO_ID: u64 = 0;
-
-/// The bit of a [`patient_key`] that sets it apart from the keys of records without a patient.
-pub(super) const IS_PERSON: u64 = 1 << 63;
 
 /// The key under which recodings and registers know the patient with this fingerprint.
 pub(super) fn patient_key(patient: u64) -> u64 {

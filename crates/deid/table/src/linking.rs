@@ -104,7 +104,7 @@ impl<'a> RiskFeed<'a> {
         (people, done): (&[u64], &TransformedBlock),
         taken: &[Range<usize>],
     ) -> Vec<RecordKeys> {
-        let unlisted = binding.unlisted_rows(rows);
+        let excluded = binding.excluded_rows(rows);
         let mut visits = binding.visit.map(|at| {
             let column = &rows.columns[at];
             (column, column.codes(), id_in_column(binding, at), vec![None; column.value_count()])
@@ -118,7 +118,7 @@ impl<'a> RiskFeed<'a> {
         let mut records = Vec::with_capacity(taken.iter().map(Range::len).sum());
         let (mut latest, mut is_left_out) = (NOBODY, false);
         for run in taken {
-            for row in run.clone().filter(|row| !done.empty[*row] && !unlisted[*row]) {
+            for row in run.clone().filter(|row| !done.empty[*row] && !excluded[*row]) {
                 let patient = people.get(row).copied().unwrap_or(NOBODY);
                 if patient != latest {
                     (latest, is_left_out) = (patient, self.leaves_out(patient));

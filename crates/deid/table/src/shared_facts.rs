@@ -389,8 +389,8 @@ pub(super) fn left_out(
     };
     let Some(column) = column else { return Vec::new() };
     // An item that the study does not list takes nobody with it.
-    let unlisted = binding.unlisted_rows(rows);
+    let excluded = binding.excluded_rows(rows);
     let all = ids(binding, column, rows).into_iter().enumerate();
-    let dropped = all.filter(|(row, id)| done.dropped[*row] && !unlisted[*row] && *id != NO_ID);
+    let dropped = all.filter(|(row, id)| done.dropped[*row] && !excluded[*row] && *id != NO_ID);
     dropped.map(|(_, id)| id).collect()
 }

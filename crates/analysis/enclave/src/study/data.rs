@@ -1,10 +1,12 @@
-//! The life of the data: deliveries, withdrawals and destruction.
+//! The life of the data: deliveries and destruction.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead};
 use std::num::NonZeroU16;
 
+use medveil_deid_core::refusers::patient_key;
 use medveil_dummy::{PatientFinder, Profile};
+use medveil_persons::register::{PatientKey, Register};
 use medveil_words::Language;
 use sha2::{Digest, Sha256};
 
@@ -18,22 +20,18 @@ use crate::{EnclaveError, Files, Link, Result, Source, Table, csv};
 pub struct Extract<'a> {
     pub tables: Vec<Table>,
     pub source: &'a dyn Source,
-    /// Each number by which the hospital knows a patient, with that patient's pseudonym.
-    pub patients: &'a mut dyn Iterator<Item = io::Result<[String; 2]>>,
+    /// The number under which each patient's records are filed, with their pseudonym.
+    pub patients: Vec<[String; 2]>,
+    /// The study's [register](Study::register), with the numbers of this export.
+    pub register: Register,
     /// See [`Delivery::inexact`].
     pub inexact: Vec<String>,
     /// See [`Delivery::releases`].
     pub releases: BTreeMap<String, u64>,
 }
 
-/// What a list of withdrawals has done.
-#[derive(Debug, Default)]
-pub struct Withdrawal {
-    /// The patients whose rows were deleted.
-    pub removed: usize,
-    /// The positions of the numbers that the study does not know. They count for later loads.
-    pub unknown: Vec<usize>,
-}
+/// The key of each patient in the tables, with their pseudonym.
+pub(super) type Roster = Vec<(PatientKey, String)>;
 
 pub(super) struct DummyTables(pub(super) Files);
 
@@ -41,43 +39,21 @@ impl Study {
     /// Replaces the data, without the patients who have withdrawn. Dummy tables are made, and
     /// `epsilon` is spent, only if the columns are new or it is larger than before.
     pub fn load(&self, extract: Extract<'_>, epsilon: NonZeroU16) -> Result<Delivery> {
-        let Extract { tables, source, patients, inexact, releases } = extract;
+        let Extract { tables, source, patients, mut register, inexact, releases } = extract;
         self.update(|state| {
             if state.overview.destroyed.is_some() {
                 return Err(EnclaveError::Destroyed);
             }
             let is_new = state.tables != tables || epsilon.get() > state.epsilon;
             state.tables = tables;
-            let roster = patients.map(|it| it.map(|[id, alias]| [self.patient_tag(&id), alias]));
-            self.deliver(state, source, roster, inexact, releases)?;
+            self.adopt_withdrawals(state, &mut register, &patients);
+            let roster = patients.into_iter().map(|[number, name]| (patient_key(&number), name));
+            self.deliver(state, source, (&roster.collect(), &register), inexact, releases)?;
+            self.write_register(state, register)?;
             if is_new {
                 self.make_dummy_tables(state, epsilon)?;
             }
             Ok(state.latest_delivery().clone())
-        })
-    }
-
-    /// Deletes the rows of these patients, and every unreleased output that was made with them.
-    pub fn withdraw(&self, numbers: &[String]) -> Result<Withdrawal> {
-        self.update(|state| {
-            let data = self.data(state)?;
-            let tags: Vec<String> = numbers.iter().map(|id| self.patient_tag(id)).collect();
-            let mut unknown: BTreeSet<&String> = tags.iter().collect();
-            let mut is_needed = false;
-            for entry in roster(&data)? {
-                let [tag, _] = entry?;
-                is_needed |= unknown.remove(&tag) && !state.withdrawn.contains(&tag);
-            }
-            let unknown = (0..tags.len()).filter(|at| unknown.contains(&tags[*at])).collect();
-
-            state.withdrawn.extend(tags);
-            let Delivery { inexact, releases, .. } = state.latest_delivery().clone();
-            let removed = if is_needed {
-                self.deliver(state, &data, roster(&data)?, inexact, releases)?
-            } else {
-                0
-            };
-            Ok(Withdrawal { removed, unknown })
         })
     }
 
@@ -103,7 +79,8 @@ impl Study {
     pub fn destroy(&self, language: Language) -> Result<Files> {
         let statement = self.update(|state| {
             state.data_key = None;
-            state.withdrawn.clear();
+            state.unchecked_withdrawals.clear();
+            state.register = None;
             state.move_runs(&[Status::Waiting, Status::Running, Status::Held], Status::Stopped);
             let destroyed = state.overview.destroyed.get_or_insert_with(today).clone();
             Ok(Statement {
@@ -137,23 +114,24 @@ impl Study {
     }
 
     /// Encrypts the next delivery under a new key. Returns the number of patients left out.
-    fn deliver(
+    pub(super) fn deliver(
         &self,
         state: &mut State,
         source: &dyn Source,
-        roster: impl Iterator<Item = io::Result<[String; 2]>>,
+        (roster, register): (&Roster, &Register),
         inexact: Vec<String>,
         releases: BTreeMap<String, u64>,
     ) -> Result<usize> {
         let (number, key) = (state.deliveries.len() + 1, random()?);
         let files = self.delivery_files(number, key);
 
+        let refusers: BTreeSet<_> = register.withdrawals.withdrawn().map(|(key, _)| key).collect();
         let (mut file, mut withdrawn) = (files.create(ROSTER)?, BTreeSet::new());
-        for entry in roster {
-            let [tag, pseudonym] = entry?;
-            file.append(format!("{tag} {pseudonym}\n").as_bytes())?;
-            if state.withdrawn.contains(&tag) {
-                withdrawn.insert(pseudonym);
+        for (patient, pseudonym) in roster {
+            if refusers.contains(patient) {
+                withdrawn.insert(pseudonym.as_str());
+            } else {
+                file.append(format!("{patient:016x} {pseudonym}\n").as_bytes())?;
             }
         }
         file.finish()?;
@@ -182,10 +160,6 @@ impl Study {
         state.data_key = Some(key);
         state.move_runs(&[Status::Running, Status::Held], Status::Stopped);
         Ok(removed.len())
-    }
-
-    fn patient_tag(&self, number: &str) -> String {
-        self.key.tag("patient", number)
     }
 }
 
@@ -234,13 +208,18 @@ fn copy_rows(
     Ok(hex::encode(digest.finalize()))
 }
 
-/// The tag of each patient number, with its pseudonym.
-fn roster(data: &DeliveryFiles) -> io::Result<impl Iterator<Item = io::Result<[String; 2]>>> {
-    Ok(data.open(ROSTER)?.lines().map(|line| {
+pub(super) fn read_roster(data: &DeliveryFiles) -> io::Result<Roster> {
+    let read = |line: io::Result<String>| {
         let line = line?;
-        let (tag, pseudonym) = line.split_once(' ').ok_or(io::ErrorKind::InvalidData)?;
-        Ok([tag.to_owned(), pseudonym.to_owned()])
-    }))
+        let entry =
+            line.split_once(' ').and_then(|(key, name)| Some((read_key(key)?, name.into())));
+        Ok(entry.ok_or(io::ErrorKind::InvalidData)?)
+    };
+    data.open(ROSTER)?.lines().map(read).collect()
+}
+
+pub(super) fn read_key(hexadecimal: &str) -> Option<PatientKey> {
+    PatientKey::from_str_radix(hexadecimal.get(..16)?, 16).ok()
 }
 
 /// No table has an absolute path, and only tables enter the sandbox.

@@ -4,7 +4,7 @@
 //! heart.key             the host's key, beside the folder
 //! heart/sandbox.toml    limits and software, for the operator to edit
 //! heart/state           members, deliveries and runs
-//! heart/private/        the current tables, and the outputs that wait for review
+//! heart/private/        the current tables, the register, and outputs that wait for review
 //! heart/kept/           dummy tables, scripts and released results
 //! heart/memory/         empty, except to the process that loads tables
 //! ```
@@ -19,6 +19,7 @@ mod runner;
 mod runs;
 mod signed;
 mod store;
+mod withdrawals;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -31,12 +32,13 @@ use medveil_sandbox::SandboxError;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-pub use self::data::{Extract, Withdrawal};
+pub use self::data::Extract;
 pub use self::members::{Member, Role};
 pub use self::review::{Decision, Held};
 pub use self::runner::Admission;
 pub use self::runs::{Run, RunView, Status, Submission};
 pub use self::signed::{SignedRun, Signing};
+pub use self::withdrawals::{RegisterLock, Withdrawal};
 use crate::evidence::Delivery;
 use crate::key::random;
 use crate::script::is_hidden;
@@ -79,8 +81,15 @@ struct State {
     deliveries: Vec<Delivery>,
     /// The key of the latest delivery and its held outputs. Earlier keys are forgotten.
     data_key: Option<[u8; 32]>,
-    /// The tags of the numbers of patients who have withdrawn.
-    withdrawn: BTreeSet<String>,
+    /// The number of the file with the patients' numbers and withdrawals.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    register: Option<u32>,
+    /// Whether one of its lines keeps outputs from being approved.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_held: bool,
+    /// Keyed digests of numbers, which version 1 has in place of a register.
+    #[serde(rename = "withdrawn")]
+    unchecked_withdrawals: BTreeSet<String>,
     runs: Vec<runs::Entry>,
 }
 

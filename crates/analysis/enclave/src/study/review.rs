@@ -51,6 +51,7 @@ impl Study {
                 Decision::Approve(_) if state.overview.project.is_some() => {
                     return Err(EnclaveError::OnLedger);
                 }
+                Decision::Approve(_) if state.is_held => return Err(EnclaveError::Withdrawals),
                 Decision::Approve(files) => {
                     let open = held.unblocked();
                     if files.is_empty() || !files.iter().all(|name| open.contains_key(name)) {

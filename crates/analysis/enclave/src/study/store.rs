@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};
 
+use medveil_persons::register::Register;
 use medveil_platform::{private, sharing};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -43,7 +44,9 @@ impl Study {
         for entry in fs::read_dir(self.folder.join(PRIVATE))? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
-            if state.data_key.is_none() || !(name.starts_with(&tables) || held.contains(&name)) {
+            let is_data = name.starts_with(&tables) || held.contains(&name);
+            let is_register = state.register.is_some_and(|number| name == register_name(number));
+            if !(is_register || is_data && state.data_key.is_some()) {
                 fs::remove_file(entry.path())?;
             }
         }
@@ -68,6 +71,29 @@ impl Study {
 
     pub(super) fn kept<T: DeserializeOwned>(&self, kind: &str, number: u32) -> Result<T> {
         read(&self.key, &self.folder.join(KEPT), &format!("{kind}-{number}"))
+    }
+
+    pub(super) fn read_register(&self, state: &State) -> Result<Register> {
+        let Some(number) = state.register else { return Ok(Register::default()) };
+        let (folder, mut bytes) = (self.folder.join(PRIVATE), Vec::new());
+        Reader::open(&self.key, &folder, &register_name(number))?.read_to_end(&mut bytes)?;
+        borsh::from_slice(&bytes).map_err(|_| EnclaveError::Damaged)
+    }
+
+    /// Writes a new file, which counts once the state names it. A study on a ledger has none.
+    pub(super) fn write_register(&self, state: &mut State, mut register: Register) -> Result<()> {
+        if state.overview.project.is_some() {
+            return Ok(());
+        }
+        state.is_held = register.withdrawals.hold().is_some();
+        register.withdrawals = register.withdrawals.delivered();
+        let number = state.register.map_or(1, |number| number + 1);
+        let folder = self.folder.join(PRIVATE);
+        let mut file = Writer::create(&self.key, &folder, &register_name(number))?;
+        file.append(&borsh::to_vec(&register)?)?;
+        file.finish()?;
+        state.register = Some(number);
+        Ok(())
     }
 
     /// The files of the latest delivery.
@@ -106,6 +132,10 @@ impl Source for DeliveryFiles {
     fn open(&self, file: &str) -> io::Result<Box<dyn BufRead + '_>> {
         Ok(Box::new(Reader::open(&self.key, &self.folder, &self.name(file))?))
     }
+}
+
+fn register_name(number: u32) -> String {
+    format!("register-{number}")
 }
 
 fn held_name(run: u32) -> String {

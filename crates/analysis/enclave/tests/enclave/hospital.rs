@@ -102,10 +102,17 @@ impl Host {
 
     /// Loads the hospital, and returns the digests of the stored tables.
     pub fn load(&self) -> Files {
-        let patients = &mut (0..PATIENTS).map(|n| Ok([format!("MRN{n}"), pseudonym(n)]));
+        let patients = (0..PATIENTS).map(|n| [format!("MRN{n}"), pseudonym(n)]).collect();
+        let (register, _lock) = self.study.register().unwrap();
         let (tables, source) = (tables().into(), &Hospital::new());
-        let extract =
-            Extract { tables, source, patients, inexact: Vec::new(), releases: [].into() };
+        let extract = Extract {
+            tables,
+            source,
+            patients,
+            register,
+            inexact: Vec::new(),
+            releases: [].into(),
+        };
         self.study.load(extract, 10.try_into().unwrap()).unwrap().tables
     }
 

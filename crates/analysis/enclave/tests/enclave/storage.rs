@@ -22,8 +22,9 @@ fn a_study_s_folder_holds_no_plain_data() {
 fn a_withdrawal_reaches_every_table_and_later_loads() {
     let host = Host::new();
     let done = host.study.withdraw(&["MRN20".into(), "mistyped".into()]).unwrap();
-    assert_eq!((done.removed, done.unknown), (1, vec![1]));
-    assert_eq!(host.study.withdraw(&["MRN20".into()]).unwrap().removed, 0);
+    assert!(done.removed == 1 && done.hold.unwrap().to_string().contains("line 2:"));
+    let corrected = host.study.withdraw(&["mrn20".into()]).unwrap();
+    assert!(corrected.removed == 0 && corrected.hold.is_none());
 
     let (stored, keys) = (host.load(), [20, 1020, 2020].map(pseudonym));
     for (file, text) in Hospital::new().0 {
@@ -31,7 +32,7 @@ fn a_withdrawal_reaches_every_table_and_later_loads() {
         let rest: String = lines.filter(|it| keys.iter().all(|key| !it.contains(key))).collect();
         assert_eq!(stored[&file], hex::encode(Sha256::digest(rest)));
     }
-    assert_eq!(fs::read_dir(host.path("study/private")).unwrap().count(), 4);
+    assert_eq!(fs::read_dir(host.path("study/private")).unwrap().count(), 5);
     assert_eq!(host.study.overview().unwrap().epsilon_spent, 10);
 }
 

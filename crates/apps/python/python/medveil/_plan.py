@@ -167,7 +167,9 @@ class Plan:
             require_confirmed: Whether a draft is refused. `medveil review` confirms a `schema`.
             exports: "complete" if each export has all of the study's patients, so that missing
                 ones are listed for deletion, or "increments". The study's record keeps it.
-            withdrawn: The numbers or pseudonyms of patients whom the recipient must delete.
+            withdrawn: The patients to leave out and list for deletion, by any of their numbers or
+                by pseudonym. An entry that names nobody stops the run, until it is corrected or
+                begins with "dismiss:". The study's record keeps them.
             earlier: Folders of earlier releases to the same recipient. The risk is that of all
                 together.
             known: A file of names, numbers and addresses to look for in free text, one a line.

@@ -107,6 +107,7 @@ def deidentify(
     require_reviewed: bool = False,
     require_confirmed: bool = False,
     exports: str | None = None,
+    withdrawn: Iterable[str | int] = (),
     earlier: AnyPath | Iterable[AnyPath] = (),
     known: AnyPath | None = None,
     need: Iterable[str] = (),
@@ -133,6 +134,7 @@ def deidentify(
         require_reviewed: Whether the release is refused while a question about a column is open.
         require_confirmed: Whether a draft is refused. `medveil review` confirms a `schema`.
         exports: "complete" or "increments", as in `Plan.apply`.
+        withdrawn: The patients to leave out, as in `Plan.apply`.
         earlier: Paths or URIs of earlier releases to the same recipient.
         known: A file on the driver with names, numbers and addresses to find in free text.
         need: Columns that the study needs, as in `Plan.apply`.
@@ -160,7 +162,7 @@ def deidentify(
         "schema": declared(schema),
         "require_reviewed": require_reviewed,
         "require_confirmed": require_confirmed,
-        **_plan.delivery_terms(exports, ()),
+        **_plan.delivery_terms(exports, withdrawn),
         "seed": seed,
         "recipient": _plan.recipient_facts(recipient),
         "earlier": paths(earlier),

@@ -4,7 +4,9 @@ use std::path::PathBuf;
 
 use clap::Args;
 use medveil_deid_core::delivery::DeliveryCounts;
+use medveil_enclave::csv;
 use medveil_errors::message;
+use medveil_persons::register::{Finding, Patient};
 use medveil_run::{Delivery, StudyHistory};
 use serde_json::json;
 
@@ -23,6 +25,9 @@ pub struct DeliveriesArgs {
     /// Print as CSV the pseudonyms that the recipient must delete with this delivery
     #[arg(long, value_name = "NUMBER", requires = "study", conflicts_with = "json")]
     deletions: Option<u32>,
+    /// Print as CSV whom each withdrawal has found. It names patients, so it must stay here
+    #[arg(long, requires = "study", conflicts_with_all = ["json", "deletions"])]
+    withdrawals: bool,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -30,6 +35,9 @@ pub struct DeliveriesArgs {
 
 /// Lists the deliveries of a key's studies, or prints a deletion list.
 pub fn run(args: &DeliveriesArgs, console: &Console) -> Result<(), Failure> {
+    if let Some(study) = args.study.as_ref().filter(|_| args.withdrawals) {
+        return print_withdrawals(&StudyHistory::withdrawals(&args.key, study)?, console);
+    }
     let studies = match &args.study {
         None => StudyHistory::list(&args.key)?,
         Some(study) => vec![StudyHistory::read(&args.key, study)?.ok_or_else(|| {
@@ -70,6 +78,32 @@ fn print_deletions(study: &StudyHistory, number: u32, console: &Console) -> Resu
         ));
     }
     console.print(delivery.deletion_list().trim_end())
+}
+
+/// A row for each record of the person whom a line has found, and for each doubtful one.
+fn print_withdrawals(findings: &[Finding], console: &Console) -> Result<(), Failure> {
+    let mut text = "line,status,found_by,number,column,name,birth_date,pseudonym\n".to_owned();
+    for finding in findings {
+        let (status, nobody) = (finding.status.name(), Patient::default());
+        let found = finding.patients.iter().map(|patient| (status, patient));
+        let doubtful = finding.doubtful.iter().map(|patient| ("doubtful", patient));
+        let has_row = !finding.patients.is_empty();
+        for (status, patient) in
+            (!has_row).then_some((status, &nobody)).into_iter().chain(found).chain(doubtful)
+        {
+            let Patient { number, column, name, birth, pseudonym } = patient;
+            let cells =
+                [&*finding.text, status, &finding.found_by, number, column, name, birth, pseudonym];
+            csv::write_row(&mut text, &cells.map(as_text));
+        }
+    }
+    console.print(text.trim_end())
+}
+
+/// Neither a terminal nor a spreadsheet must run a cell.
+fn as_text(cell: &str) -> String {
+    let guard = if cell.starts_with(['=', '+', '-', '@']) { "'" } else { "" };
+    format!("{guard}{}", printable(cell))
 }
 
 fn print_study(study: &StudyHistory, console: &Console) -> Result<(), Failure> {

@@ -22,6 +22,7 @@ mod population;
 mod privacy;
 mod program;
 mod recoding;
+mod refusal_model;
 mod reports;
 #[cfg(target_os = "linux")]
 mod resources;

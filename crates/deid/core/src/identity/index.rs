@@ -124,6 +124,17 @@ impl PatientIndex {
         sole_patient(equal).unwrap_or(number)
     }
 
+    /// Whether records of several patients are filed under a number, by different issuers.
+    pub fn is_shared(&self, number: &str) -> bool {
+        let mut filed = self.equal(&identity(number)).iter().filter(|entry| entry.is_primary);
+        filed.next().is_some_and(|first| filed.any(|other| other.patient != first.patient))
+    }
+
+    /// Each identifier that is not its patient's canonical id, with that id.
+    pub fn linked(&self) -> impl Iterator<Item = (&Identifier, &str)> {
+        self.aliases.iter().map(|at| (&self.entries[*at].id, &*self.entries[*at].patient))
+    }
+
     /// Whether another Patient resource stands for the same patient, and gets the pseudonym.
     pub fn is_duplicate(&self, id: &Identifier) -> bool {
         self.equal(&id.value).iter().any(|entry| entry.is_duplicate)

@@ -81,6 +81,10 @@ impl Identifier {
         &self.value
     }
 
+    pub fn issuer(&self) -> &str {
+        &self.issuer
+    }
+
     pub(super) fn is_resource(&self) -> bool {
         self.origin == Origin::Fhir && &*self.scheme == RESOURCE_ID
     }

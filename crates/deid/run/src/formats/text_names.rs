@@ -23,7 +23,7 @@ use crate::source::{Source, Sources};
 const FOLDER: &str = "notes";
 
 /// The number of the patient of a text; empty if its path has none.
-pub(super) fn patient(notes: Notes, source: &Source) -> String {
+pub(crate) fn patient(notes: Notes, source: &Source) -> String {
     let name = |path: &std::path::Path| path.file_name().unwrap_or_default().display().to_string();
     match notes.patient {
         PathPart::FileName => {

@@ -15,7 +15,7 @@ use crate::source::Source;
 
 /// The numbers that may lead to a note's patient, each as its [`key`].
 #[derive(Default)]
-pub(super) struct PatientClues {
+pub(crate) struct PatientClues {
     /// The numbers of a CDA document's patient as it writes them, and that patient's identifiers.
     pub(super) own_numbers: Vec<DocumentNumber>,
     pub(super) identifiers: Vec<(Kind, String)>,
@@ -30,7 +30,7 @@ pub(super) struct PatientClues {
 }
 
 impl PatientClues {
-    pub(super) fn read(source: &Source, job: &Job<'_>) -> PatientClues {
+    pub(crate) fn read(source: &Source, job: &Job<'_>) -> PatientClues {
         if cda::is_cda(source) {
             return PatientClues::read_document(source, job);
         }
@@ -67,7 +67,7 @@ impl PatientClues {
         PatientClues { own_numbers: people.numbers, identifiers, stated, ..PatientClues::default() }
     }
 
-    pub(super) fn numbers(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn numbers(&self) -> impl Iterator<Item = &String> {
         let stated = self.stated.iter().map(|(_, number)| number);
         stated.chain(&self.in_path).chain(&self.in_header).chain(&self.in_text)
     }

@@ -20,6 +20,8 @@ use medveil_report::Warning;
 use medveil_schema::Schema;
 use medveil_scratch::Content;
 
+pub(crate) use self::clues::PatientClues;
+pub(crate) use self::tables::released_number;
 use crate::error::DatasetError;
 use crate::formats::{Format, messages};
 use crate::request::Request;

@@ -13,6 +13,7 @@ use medveil_deid_core::plan::{Match, Rule};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::phrase;
 use medveil_report::Warning;
+use medveil_schema::{Column, Table};
 
 use super::clues::PatientClues;
 use super::documents::{DocumentPatients, is_link};
@@ -128,6 +129,19 @@ pub(crate) fn unmoved(file: &FileReceipt) -> &str {
     in_folder.filter(|_| is_text).map_or(&file.path, |(_, name)| name)
 }
 
+/// The action that gives the pseudonyms in a column of patients' numbers, if it gets any.
+pub(crate) fn pseudonyms(
+    request: &Request<'_>,
+    table: &Table,
+    column: &Column,
+) -> Option<Box<dyn Transform>> {
+    let Request { plan, study, .. } = *request;
+    let rule = &plan.rules[plan.rule_in_table(&table.file, &column.name, column.kind)?];
+    let site = Site { study, kind: column.kind, label: &column.name };
+    let bind = || medveil_table::patient_pseudonyms(column, &*rule.action, &site).ok();
+    change(rule).is_token().then(bind)?
+}
+
 /// The action that gives the pseudonyms of each table's patients, or those of a kind of number.
 type PseudonymActions<'a> = BTreeMap<(Option<&'a str>, Kind), Option<Box<dyn Transform>>>;
 
@@ -148,11 +162,7 @@ impl NotePatient {
                 let Some((table, column, _)) = cell else {
                     return text_names::naming(kind, plan, study).ok()?;
                 };
-                let rule =
-                    &plan.rules[plan.rule_in_table(&table.file, &column.name, column.kind)?];
-                let site = Site { study, kind: column.kind, label: &column.name };
-                let bind = || medveil_table::patient_pseudonyms(column, &*rule.action, &site).ok();
-                change(rule).is_token().then(bind)?
+                pseudonyms(request, table, column)
             });
         let value = cell.map_or(value, |(.., value)| value);
         let released = study.patients().and_then(|index| index.released_number(number));

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::cell::{identity, is_missing};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_persons::loose;
 use medveil_schema::{Cells, Column, ColumnRoles, Role, Table};
 
 use super::clues::PatientClues;
@@ -46,7 +47,7 @@ struct PatientRecord<'a, 'r> {
 
 /// A number without what exports add or lose.
 pub(super) fn key(number: &str) -> String {
-    identity(number).trim_start_matches('0').to_uppercase()
+    loose(&identity(number)).into_owned()
 }
 
 impl<'a> PatientRegistry<'a> {

@@ -17,7 +17,7 @@ use crate::source::{Source, open};
 use crate::terms::FileTerms;
 
 /// The column whose pseudonyms name a table's patients, if the plan removes their key.
-pub(super) fn released_number(request: &Request<'_>, table: &Table) -> Option<usize> {
+pub(crate) fn released_number(request: &Request<'_>, table: &Table) -> Option<usize> {
     let plan = request.plan;
     let change = |at: usize| {
         let column = &table.columns[at];

@@ -22,7 +22,7 @@ use crate::request::Request;
 use crate::schema::InputTables;
 use crate::source::{Source, Sources};
 use crate::source_dictionary::{self, FittedDictionary, variables};
-use crate::{cluster, identity, note_files, residual, study_record};
+use crate::{cluster, identity, note_files, refusals, residual, study_record};
 
 /// All that a run knows of its input. Later stages only read it.
 pub(super) struct Schema<'a> {
@@ -69,6 +69,8 @@ impl<'a> Schema<'a> {
             .sharing_shifts(request.plan.links())
             .reading_tables_as_stored(sources.files.iter().any(|source| source.as_stored))
             .with_extract(Arc::clone(&extract));
+        let refusers = refusals::find(&Request { study: &study, ..*request }, &sources.files, job)?;
+        let study = study.without(refusers);
         if study.patients().is_some() {
             // The folders of notes are named after pseudonyms, which links may have changed.
             text_names::rename(sources, request.plan, &study)?;
@@ -77,6 +79,7 @@ impl<'a> Schema<'a> {
         identity_warnings.extend(conflicts);
         identity_warnings.extend(crate::meaning::group_shifts::share(linked, &extract));
         identity_warnings.extend(identity::notes::link(linked, sources, job)?);
+        identity_warnings.extend(refusals::withhold_files(linked, sources, job)?);
         keep_unlisted(request.plan, extract.selection(), sources)?;
         Ok(Schema {
             request,

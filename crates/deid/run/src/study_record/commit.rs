@@ -38,8 +38,10 @@ pub(super) struct RecordUpdate {
     pub(super) recipient: Option<String>,
     pub(super) purpose: Option<String>,
     pub(super) exports: Option<Exports>,
-    /// All withdrawals, if the run has changed them.
-    pub(super) withdrawn: Option<Sealed>,
+    /// The withdrawals that the run has found in the record, and those that it leaves.
+    pub(super) withdrawals: [Sealed; 2],
+    /// The id of the register with the patients' numbers.
+    pub(super) numbers: Option<String>,
     pub(super) entry: StoredDelivery,
     pub(super) registers: Vec<Sealed>,
     /// The record's last release when the run began.
@@ -69,7 +71,8 @@ impl RecordUpdate {
         let is_next = before.history.last_release() == self.after.as_deref();
         let has_labels =
             before.history.entries.iter().chain([&self.entry]).any(StoredDelivery::has_labels);
-        if !is_next && (has_labels || self.withdrawn.is_some() || stage.is_none()) {
+        let must_be_next = has_labels || self.changes_withdrawals() || stage.is_none();
+        if before.history.withdrawals != self.withdrawals[0] || !is_next && must_be_next {
             return Err(file.error(io_error(overtaken())));
         }
         before.add_earlier(&self.earlier);
@@ -86,13 +89,18 @@ impl RecordUpdate {
         Ok(before)
     }
 
+    pub(super) fn changes_withdrawals(&self) -> bool {
+        self.withdrawals[0] != self.withdrawals[1]
+    }
+
     fn added_to(&self, mut record: StoredRecord, is_next: bool) -> StoredRecord {
         record.add(&self.choices);
         let (history, mut entry) = (&mut record.history, self.entry.clone());
         history.recipient = self.recipient.clone().or(history.recipient.take());
         history.purpose = self.purpose.clone().or(history.purpose.take());
         history.exports = self.exports.or(history.exports);
-        history.withdrawn = self.withdrawn.clone().or(history.withdrawn.take());
+        history.set_withdrawals(self.withdrawals[1].clone());
+        history.numbers = self.numbers.clone().or(history.numbers.take());
         if !is_next {
             // Its counts compare it with another delivery than the one before.
             let last = history.entries.last().map_or(0, |last| last.delivery.number);
@@ -113,7 +121,8 @@ impl RecordUpdate {
 pub fn deliver_trial(key_file: &Path, trial: &Path) -> Result<(), DatasetError> {
     let (addition, file) = open_trial(key_file, trial)?;
     // The trial has warned that the record is read-only, and has no labels to lose.
-    if !addition.entry.follows.has_labels && file.lock().is_err() {
+    if !addition.entry.follows.has_labels && !addition.changes_withdrawals() && file.lock().is_err()
+    {
         return Ok(());
     }
     addition.commit(&file, None).map(drop)
@@ -168,7 +177,7 @@ fn publish(
 }
 
 /// The caller holds the lock. Each part can be repeated, should this be killed as well.
-fn settle(file: &RecordFile) -> io::Result<()> {
+pub(super) fn settle(file: &RecordFile) -> io::Result<()> {
     let (note, next) = (file.sibling(MOVE), file.sibling(NEXT));
     if !note.exists() {
         return Ok(());

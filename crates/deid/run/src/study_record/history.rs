@@ -50,9 +50,15 @@ pub(super) struct StoredHistory {
     pub(super) purpose: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) exports: Option<Exports>,
-    /// The numbers of the patients who have withdrawn.
+    /// The lines of all lists of withdrawals, with their patients.
+    #[serde(default, skip_serializing_if = "Sealed::is_empty")]
+    pub(super) withdrawals: Sealed,
+    /// The bare numbers that version 3 has in their place.
+    #[serde(default, rename = "withdrawn", skip_serializing_if = "Sealed::is_empty")]
+    pub(super) unchecked_withdrawals: Sealed,
+    /// The id of the register with the numbers of all patients.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) withdrawn: Option<Sealed>,
+    pub(super) numbers: Option<String>,
     pub(super) entries: Vec<StoredDelivery>,
 }
 
@@ -65,6 +71,9 @@ pub(super) struct StoredDelivery {
     /// The register that it has followed, and the one that it has left.
     pub(super) follows: RegisterId,
     pub(super) register: Option<RegisterId>,
+    /// The id of the register with the patients whom it has left out; empty if there were none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(super) excludes: String,
     /// These recognise a second run on the same export.
     pub(super) input_bytes: u64,
     pub(super) input_root: String,
@@ -109,7 +118,9 @@ impl StoredHistory {
         });
         let latest = self.entries.iter().rev().find(|entry| entry.register.is_some());
         let latest = latest.into_iter().flat_map(|own| own.register.iter().chain([&own.follows]));
-        dependent.map(|entry| &entry.follows).chain(latest).map(|own| &*own.id).collect()
+        let of_labels = dependent.map(|entry| &entry.follows).chain(latest).map(|own| &own.id);
+        let of_withdrawals = self.entries.iter().map(|entry| &entry.excludes).chain(&self.numbers);
+        of_labels.chain(of_withdrawals).map(String::as_str).collect()
     }
 }
 

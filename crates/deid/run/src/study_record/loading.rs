@@ -1,9 +1,11 @@
 //! Loads a study's record, for a run or to show its history.
 
+use std::io::ErrorKind;
 use std::path::Path;
 
 use medveil_deid_core::study::MasterKey;
 use medveil_errors::{Message, message, phrase};
+use medveil_persons::register::Finding;
 
 use super::commit;
 use super::file::{RecordFile, RecordState, read_key};
@@ -22,6 +24,16 @@ impl StudyHistory {
     /// `None` if the key has no record of this study.
     pub fn read(key_file: &Path, study: &str) -> Result<Option<StudyHistory>, DatasetError> {
         StudyHistory::under(key_file, &read_key(key_file)?, study)
+    }
+
+    /// Whom each line of a study's withdrawals has found. It includes those of a run that stopped.
+    pub fn withdrawals(key_file: &Path, study: &str) -> Result<Vec<Finding>, DatasetError> {
+        let Some(file) = RecordFile::new(key_file, &read_key(key_file)?, study) else {
+            return Ok(Vec::new());
+        };
+        let withdrawals = stored_record(&file, false)?.0.history.withdrawals(&file);
+        let withdrawals = withdrawals.ok_or_else(|| file.error(ErrorKind::InvalidData.into()))?;
+        Ok(withdrawals.findings())
     }
 
     fn under(path: &Path, key: &MasterKey, study: &str) -> Result<Option<Self>, DatasetError> {

@@ -64,7 +64,6 @@ use self::record::StoredRecord;
 pub(crate) use self::register::for_repetition;
 use self::register::{StartingState, is_authentic};
 use self::schema::{FollowedChoices, RecordFollower};
-pub use self::terms::read_withdrawals;
 use crate::check::{CheckFindings, TableSamples};
 use crate::error::DatasetError;
 use crate::key_file;
@@ -87,6 +86,8 @@ pub(crate) struct StudyRecord {
     /// The release whose patients and labels the run adopts, although `--earlier` does not name it.
     adopted: Option<PathBuf>,
     start: StartingState,
+    /// That of the run's list, once the register of withdrawals is loaded.
+    occasion: Option<u64>,
     /// Held from the last look at the stored record until the release is recorded.
     turn: Option<File>,
 }
@@ -95,8 +96,7 @@ impl StudyRecord {
     /// `None` if the run has neither a key file nor earlier releases.
     pub(crate) fn open(request: &Request<'_>) -> Result<Option<StudyRecord>, DatasetError> {
         let (key, study) = (request.key, request.study);
-        let has_withdrawals = !study.delivery_terms().withdrawn.is_empty();
-        if study.record_place().is_none() && request.earlier.is_empty() && !has_withdrawals {
+        if study.record_place().is_none() && request.earlier.is_empty() {
             return Ok(None);
         }
         let file = study
@@ -125,6 +125,7 @@ impl StudyRecord {
             followed: Mutex::default(),
             adopted: None,
             start: StartingState::default(),
+            occasion: None,
             turn: None,
         }))
     }
@@ -142,6 +143,11 @@ impl StudyRecord {
         let (schema, findings, followed) = follower.decide(tables, inference)?;
         *self.followed() = followed;
         Ok((schema, findings))
+    }
+
+    /// Its file, for messages.
+    pub(crate) fn path(&self) -> String {
+        self.file.as_ref().map(|file| file.path().display().to_string()).unwrap_or_default()
     }
 
     /// The source dictionary that the study's releases have followed.

@@ -8,7 +8,7 @@ use medveil_schema::{header_key, table_name};
 
 use super::file::hex;
 use super::history::{Delivery, RegisterId, StoredDelivery, StoredHistory};
-use super::register::StartingState;
+use super::register::{StartingState, exclusion};
 use crate::request::{Released, Request, RunOutcome};
 
 impl StoredDelivery {
@@ -59,6 +59,7 @@ impl StoredDelivery {
                 has_labels: own.has_labels,
                 has_risk: own.has_risk,
             }),
+            excludes: exclusion(request).id(),
             input_bytes: start.input_bytes,
             input_root: hex(&receipt.input_root),
             plan_sha256: hex(&receipt.plan_sha256),

@@ -8,15 +8,17 @@ use serde_json::json;
 
 use super::commit::RecordUpdate;
 use super::file::RecordFile;
+use super::register::exclusion;
 use super::{StudyRecord, differences, notices};
 use crate::error::DatasetError;
 use crate::request::{Request, RunOutcome};
 use crate::stage::Stage;
+use crate::succession::is_named;
 
 impl StudyRecord {
     /// Puts a release in place and records it. Then adds the warnings for the steward.
     pub(crate) fn publish(
-        self,
+        &self,
         request: &Request<'_>,
         stage: Stage,
         outcome: &mut RunOutcome,
@@ -40,7 +42,7 @@ impl StudyRecord {
             }
             Ok(None) => stage.publish()?,
             // A withdrawal that is not recorded would never reach the recipient.
-            Err(reason) if addition.withdrawn.is_some() => {
+            Err(reason) if addition.changes_withdrawals() => {
                 return Err(crate::succession::stop(request, reason));
             }
             Err(reason) => {
@@ -103,19 +105,27 @@ impl StudyRecord {
     fn addition(&self, request: &Request<'_>, outcome: &RunOutcome) -> RecordUpdate {
         let Handover { recipient, purpose } = request.study.handover();
         let left = outcome.delivered.as_ref().map(|own| own.register.clone());
-        let terms = &self.start.terms;
-        let has_news = !terms.newly_withdrawn.is_empty() || !terms.reinstated.is_empty();
-        let file = self.file.as_ref().filter(|_| has_news);
+        let excluded = exclusion(request);
+        let register = request.study.delivery_terms().register();
+        let file = self.file.as_ref().map(RecordFile::study);
+        let withdrawals = file.filter(|_| !register.withdrawals.is_empty());
+        let withdrawals = withdrawals.map(|it| Sealed::new(it, &register.withdrawals.delivered()));
+        let numbers = file.filter(|_| is_named(request));
+        let numbers = numbers.map(|study| Sealed::new(study, &register.numbers));
+        drop(register);
+        let history = &self.record.history;
+        let registers = [self.start.register.clone(), excluded].into_iter();
         RecordUpdate {
             study: request.study.id().to_owned(),
             earlier: self.earlier.clone(),
             choices: self.choices(request, &outcome.released.receipt),
             recipient,
             purpose,
-            exports: terms.exports.filter(|stated| Some(*stated) != self.record.history.exports),
-            withdrawn: file.map(|file| Sealed::new(file.study(), &terms.withdrawn)),
+            exports: self.start.exports.filter(|stated| Some(*stated) != history.exports),
+            withdrawals: [history.withdrawals.clone(), withdrawals.unwrap_or_default()],
+            numbers: numbers.as_ref().map(Sealed::id),
             entry: self.entry(request, outcome),
-            registers: [self.start.register.clone()].into_iter().chain(left).collect(),
+            registers: registers.chain(left).chain(numbers).collect(),
             after: self.record.history.last_release().map(str::to_owned),
             replaces: self.start.replaces,
         }

@@ -2,9 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_deid_core::delivery::{DeliveryTerms, Exports, Sealed};
+use medveil_deid_core::delivery::{Exports, Sealed};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::receipt::{Contradiction, Receipt};
+use medveil_deid_core::refusers::Refusers;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::message;
 use medveil_table::LocalRecoding;
@@ -25,7 +26,7 @@ pub(super) struct StartingState {
     pub(super) register: Sealed,
     has_labels: bool,
     has_risk: bool,
-    pub(super) terms: DeliveryTerms,
+    pub(super) exports: Option<Exports>,
     /// The number of deliveries before the run's.
     pub(super) deliveries: u32,
     /// Whether the run takes the place of the last delivery.
@@ -38,7 +39,7 @@ impl StartingState {
     /// `releases` are the folders from which it takes what the record lacks.
     pub(super) fn new(
         (record, file): (&StoredRecord, Option<&RecordFile>),
-        releases: &[PathBuf],
+        (releases, exports): (&[PathBuf], Option<Exports>),
         replaces: bool,
         request: &Request<'_>,
         job: &Job<'_>,
@@ -51,14 +52,12 @@ impl StartingState {
             }
             None => (None, record.releases.len() as u32),
         };
-        let terms = super::terms::resolve(request, record, file)?;
-        let mut start = StartingState { terms, deliveries, replaces, ..StartingState::default() };
+        let mut start = StartingState { exports, deliveries, replaces, ..StartingState::default() };
         let sealed = id.and_then(|id| file?.read_register(&id.id)).unwrap_or_default();
         let opened: Option<Register> = sealed.open(request.study);
         let is_intact = opened.is_some();
         let mut register = opened.unwrap_or_default();
-        let (imported, highest) =
-            import(&mut register, releases, start.terms.exports, request, job);
+        let (imported, highest) = import(&mut register, releases, exports, request, job);
         start.has_risk = !register.memory.is_empty();
         let has_labels = register.is_binding();
         if !has_labels && id.is_some_and(|id| id.has_labels) {
@@ -89,6 +88,9 @@ impl StartingState {
         if self.has_labels || self.has_risk || has_groups && self.deliveries > 0 {
             let entry = json!({ "number": self.deliveries + 1, "follows": self.register.id() });
             utility[first][DELIVERY] = entry;
+        }
+        if let Some(exclusion) = study.refusers().exclusion() {
+            utility[first][EXCLUDES] = Sealed::new(study, exclusion).id().into();
         }
     }
 
@@ -134,10 +136,17 @@ pub(crate) fn for_repetition(
     key: &MasterKey,
     job: &Job<'_>,
 ) -> (Study, bool) {
-    let Some(id) = entry(receipt)["follows"].as_str() else { return (study, true) };
     let file = key.file().and_then(|path| RecordFile::new(path, key, &receipt.study));
-    if let Some(register) = file.and_then(|file| file.read_register(id)) {
-        return (study.with_register(Some(register)), true);
+    let read = |id: &str| file.as_ref()?.read_register(id);
+    let first = receipt.files.first().map(|file| &receipt.utility[&file.path]);
+    let exclusion =
+        first.and_then(|first| first[EXCLUDES].as_str()).map(|id| read(id)?.open(&study));
+    let has_exclusion = !matches!(exclusion, Some(None));
+    let study = study.without(exclusion.flatten().map(Refusers::new).unwrap_or_default());
+
+    let Some(id) = entry(receipt)["follows"].as_str() else { return (study, has_exclusion) };
+    if let Some(register) = read(id) {
+        return (study.with_register(Some(register)), has_exclusion);
     }
     let mut register = Register::default();
     register.import(&earlier::read(folder, receipt, job), class_size(receipt));
@@ -194,8 +203,16 @@ fn entry(receipt: &Receipt) -> &Value {
     receipt.files.first().map_or(&Value::Null, |file| &receipt.utility[&file.path][DELIVERY])
 }
 
-/// The key in the first file's part of a receipt's `utility`.
+/// The keys in the first file's part of a receipt's `utility`.
 const DELIVERY: &str = "delivery";
+const EXCLUDES: &str = "excludes";
+
+/// The patients whom a finished run has left out, as its repetition needs them.
+pub(super) fn exclusion(request: &Request<'_>) -> Sealed {
+    let register = request.study.delivery_terms().register();
+    let exclusion = Some(register.withdrawals.exclusion()).filter(|it| !it.is_empty());
+    exclusion.map(|it| Sealed::new(request.study, it)).unwrap_or_default()
+}
 
 pub(super) fn is_authentic(receipt: &Receipt, key: &MasterKey) -> bool {
     let study = Study::new(key, &receipt.study, receipt.suite, None);

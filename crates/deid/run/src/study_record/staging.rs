@@ -10,7 +10,7 @@ use medveil_errors::message;
 use super::file::{Busy, hex};
 use super::history::StoredDelivery;
 use super::register::StartingState;
-use super::{StudyRecord, commit, last_release, renamed, terms};
+use super::{StudyRecord, commit, last_release, renamed};
 use crate::error::DatasetError;
 use crate::request::{Request, RunOutcome};
 use crate::source::Sources;
@@ -71,21 +71,20 @@ impl StudyRecord {
         folder: &Path,
         job: &Job<'_>,
     ) -> Result<RunOutcome, DatasetError> {
-        let terms = terms::resolve(request, &self.record, self.file.as_ref())?;
-        // A replacement would lose the deletions of patients who came or went with that delivery.
-        let has_same_withdrawals = terms.newly_withdrawn.is_empty() && terms.reinstated.is_empty();
         let may_be_replaced = |last: &&StoredDelivery| {
-            has_same_withdrawals
-                && last.register.is_some()
+            last.register.is_some()
                 && last.input_bytes == input_bytes(&sources)
                 && (last.delivery.draft || last.plan_sha256 == hex(&request.plan.digest()))
                 && self.earlier.iter().all(|named| named.release != last.delivery.release)
         };
         let last = self.record.history.entries.last().filter(may_be_replaced).cloned();
-        if let Some(last) = last.filter(|_| can_repeat) {
+        // With other withdrawals, a replacement would lose the deletions of that delivery.
+        let is_known = can_repeat && last.is_some() && self.has_all_lines(request);
+        if let Some(last) = last.filter(|_| is_known) {
             let outcome = self.attempt(request, (sources, true), folder, job)?;
             let entry = self.entry(request, &outcome);
-            if entry.repeats(&last) || last.delivery.draft && entry.input_root == last.input_root {
+            let is_same_draft = last.delivery.draft && entry.input_root == last.input_root;
+            if entry.excludes == last.excludes && (entry.repeats(&last) || is_same_draft) {
                 return Ok(outcome);
             }
             withhold::clear(folder)?;
@@ -101,10 +100,11 @@ impl StudyRecord {
         folder: &Path,
         job: &Job<'_>,
     ) -> Result<RunOutcome, DatasetError> {
+        let terms = self.terms(request, input_bytes(&sources))?;
         let releases = [request.earlier, self.adopted.as_slice()].concat();
         self.start = StartingState::new(
             (&self.record, self.file.as_ref()),
-            &releases,
+            (&releases, terms.exports),
             replaces,
             request,
             job,
@@ -112,9 +112,16 @@ impl StudyRecord {
         self.start.input_bytes = input_bytes(&sources);
         let study = request.study.clone().following(self.record.precedent(request, &sources.files));
         let study = study.with_register(Some(self.start.register.clone()));
-        let study = study.with_delivery_terms(self.start.terms.clone());
-        let request = Request { study: &study, ..*request };
-        withhold::release_readable(&request, sources, Some(self), folder, job)
+        let request = &Request { study: &study.with_delivery_terms(terms), ..*request };
+        match withhold::release_readable(request, sources, Some(self), folder, job) {
+            // A line may name a pseudonym whose patient only the written release has shown.
+            Err(DatasetError::Returned) => {
+                withhold::clear(folder)?;
+                let sources = prepare::for_run(request, job)?;
+                withhold::release_readable(request, sources, Some(self), folder, job)
+            }
+            outcome => outcome,
+        }
     }
 
     /// A release with frozen labels must not leave without its turn, so it waits longer.

@@ -1,49 +1,88 @@
 //! Joins what the steward states about a delivery with what the record has from earlier ones.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::path::Path;
+use std::io;
 
-use medveil_deid_core::delivery::DeliveryTerms;
-use medveil_deid_core::input;
-use medveil_errors::message;
+use medveil_deid_core::delivery::{DeliveryTerms, Sealed};
+use medveil_persons::register::{Register, Withdrawals};
 
 use super::file::RecordFile;
-use super::record::StoredRecord;
+use super::history::StoredHistory;
+use super::{StudyRecord, commit};
 use crate::error::DatasetError;
 use crate::request::Request;
-use crate::succession::{lost_register, stop};
+use crate::succession::{is_named, lost_register};
 
-/// The lines of a file of withdrawn patients.
-pub fn read_withdrawals(path: &Path) -> Result<Vec<String>, DatasetError> {
-    let lines = fs::read(path).and_then(|bytes| {
-        Ok(input::decode(&bytes)?.split(['\r', '\n']).map(str::to_owned).collect())
-    });
-    lines.map_err(|error| DatasetError::File { file: path.display().to_string(), error })
+impl StudyRecord {
+    /// The terms of a run on an export of this size. Their register is reset to the stored one.
+    pub(super) fn terms(
+        &mut self,
+        request: &Request<'_>,
+        input_bytes: u64,
+    ) -> Result<DeliveryTerms, DatasetError> {
+        let (given, history) = (request.study.delivery_terms(), &self.record.history);
+        if let Some(file) = &self.file {
+            *given.register() = history.register(file).ok_or_else(|| lost_register(request))?;
+        }
+        self.occasion = Some(input_bytes);
+        Ok(DeliveryTerms {
+            exports: given.exports.or(history.exports),
+            // Runs without `--study` share one record, however unrelated their data are.
+            remembers_numbers: is_named(request),
+            occasion: input_bytes,
+            ..given.clone()
+        })
+    }
+
+    /// Whether the last delivery has followed every line of the run's list already.
+    pub(super) fn has_all_lines(&self, request: &Request<'_>) -> bool {
+        let stored = self.file.as_ref().and_then(|file| self.record.history.register(file));
+        let mut register = stored.unwrap_or_default();
+        register.enter(&request.study.delivery_terms().list, 0);
+        !register.withdrawals.findings().iter().any(|finding| finding.is_new)
+    }
+
+    /// Records the withdrawals of a run that has failed, so that a run without its list can neither
+    /// release those patients nor pass a line that holds the release.
+    pub(crate) fn keep_withdrawals(&self, request: &Request<'_>) -> io::Result<()> {
+        let (terms, place) = (request.study.delivery_terms(), request.study.record_place());
+        let is_real = place.is_some_and(|place| place.trial.is_none());
+        // A record that the run has not followed must stop the next run too.
+        let is_wanted = is_real && !terms.list.is_empty() && self.warning.is_none();
+        let Some(file) = self.file.as_ref().filter(|_| is_wanted) else { return Ok(()) };
+
+        let _lock = file.lock()?;
+        let mut stored = commit::settle(file).and_then(|()| file.read_to_replace())?;
+        let mut register = terms.register();
+        // The run may have ended before it has loaded the register, or another has changed it.
+        if self.occasion.is_none() || stored.history.withdrawals != self.record.history.withdrawals
+        {
+            *register = stored.history.register(file).ok_or(io::ErrorKind::InvalidData)?;
+        }
+        if !register.withdrawals.has_current_list() {
+            register.enter(&terms.list, self.occasion.unwrap_or_default());
+        }
+        stored.history.set_withdrawals(Sealed::new(file.study(), &register.withdrawals));
+        file.write(&stored, file.path())
+    }
 }
 
-pub(super) fn resolve(
-    request: &Request<'_>,
-    record: &StoredRecord,
-    file: Option<&RecordFile>,
-) -> Result<DeliveryTerms, DatasetError> {
-    let given = request.study.delivery_terms();
-    let earlier: BTreeSet<String> = match record.history.withdrawn.as_ref().zip(file) {
-        Some((sealed, file)) => sealed.open(file.study()).ok_or_else(|| lost_register(request))?,
-        None => BTreeSet::new(),
-    };
-    if given.withdrawn.iter().any(|line| line.contains([',', ';', '\t', '，', '、'])) {
-        let reason = message!(
-            "study.withdrawn",
-            "the list of withdrawn patients has several columns; give one patient number per line",
-            "撤回同意的患者清单含有多列；每行只能填写一个患者编号"
-        );
-        return Err(stop(request, reason));
+impl StoredHistory {
+    /// `None` if the withdrawals are damaged.
+    pub(super) fn register(&self, file: &RecordFile) -> Option<Register> {
+        let numbers = self.numbers.as_ref().and_then(|id| file.read_register(id));
+        let numbers = numbers.and_then(|sealed| sealed.open(file.study())).unwrap_or_default();
+        Some(Register { numbers, withdrawals: self.withdrawals(file)? })
     }
-    Ok(DeliveryTerms {
-        exports: given.exports.or(record.history.exports),
-        withdrawn: &(&earlier - &given.reinstated) | &given.withdrawn,
-        newly_withdrawn: &given.withdrawn - &earlier,
-        reinstated: &given.reinstated & &earlier,
-    })
+
+    pub(super) fn withdrawals(&self, file: &RecordFile) -> Option<Withdrawals> {
+        let mut withdrawals: Withdrawals = self.withdrawals.open(file.study())?;
+        let unchecked: BTreeSet<String> = self.unchecked_withdrawals.open(file.study())?;
+        unchecked.iter().for_each(|number| withdrawals.add_unchecked(number));
+        Some(withdrawals)
+    }
+
+    pub(super) fn set_withdrawals(&mut self, withdrawals: Sealed) {
+        (self.withdrawals, self.unchecked_withdrawals) = (withdrawals, Sealed::default());
+    }
 }

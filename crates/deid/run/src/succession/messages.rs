@@ -104,36 +104,31 @@ pub(super) fn new_categories(columns: &[String]) -> Option<Message> {
     (!columns.is_empty()).then_some(warning)
 }
 
-pub(super) fn exported_withdrawals(patients: usize) -> Message {
+pub(super) fn unstated_exports(absent: u64) -> Message {
     message!(
-        "study.withdrawn",
-        "the export has patients who have withdrawn, now or earlier ({patients}); leave them out, \
-         or list those who consent again as `+NUMBER` among the withdrawals",
-        "导出数据中有 {patients} 名患者已撤回同意（含此前登记的）；请将其排除；\
-         重新同意的患者，请在撤回清单中写作 `+编号`"
+        "study.exports",
+        "the export has some earlier patients, and lacks others ({absent}); if these have left the \
+         study, state `--exports complete`, and the recipient must delete them; if exports have \
+         only new records, state `--exports increments`",
+        "本次导出含有部分此前的患者，但缺少其中 {absent} 名；若他们已退出研究，\
+         请声明 `--exports complete`，接收方须删除其数据；若每次只导出新记录，\
+         请声明 `--exports increments`"
     )
 }
 
 pub(super) fn unfollowed_withdrawals() -> Message {
-    message!(
-        "study.withdrawn",
-        "withdrawals cannot be passed on, because this study has no list of its patients; deliver \
-         all the others, and have the recipient replace the earlier deliveries",
-        "本研究没有患者名册，无法传达撤回；请交付其余全部患者，并让接收方整体替换此前的交付"
-    )
-}
-
-pub(super) fn unknown_withdrawals(lines: usize) -> Message {
     phrase!(
-        "some withdrawals name nobody whom the recipient holds ({lines}); check their numbers",
-        "撤回清单中有 {lines} 条与接收方持有的患者均不对应；请核对编号"
+        "this study has no list of its patients, so the deletion list lacks those who have \
+         withdrawn; deliver all the others, and have the recipient replace the earlier deliveries",
+        "本研究没有患者名册，删除清单中不含已撤回的患者；\
+         请交付其余全部患者，并让接收方整体替换此前的交付"
     )
 }
 
 /// For an export that is not known to be complete. It lacks `forgotten` patients who were waiting.
 pub(super) fn of_increment(
     counts: DeliveryCounts,
-    is_stated: bool,
+    seems_increment: bool,
     forgotten: usize,
 ) -> impl Iterator<Item = Message> {
     let DeliveryCounts { absent, waiting, .. } = counts;
@@ -155,7 +150,7 @@ pub(super) fn of_increment(
         "上次暂缓的患者中有 {forgotten} 名不在本次导出中；须重新导出其记录，才能交付"
     );
     let all = [
-        (absent > 0 && !is_stated, unstated),
+        (absent > 0 && !seems_increment, unstated),
         (absent > 0 && waiting > 0, unsent),
         (forgotten > 0, lost),
     ];

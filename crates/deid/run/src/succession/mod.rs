@@ -291,6 +291,9 @@ impl Succession {
         }
         let (is_frozen, labels) = (self.is_frozen(), self.labels());
         self.complete_roll();
+        if request.study.delivery_terms().register().learn_pseudonyms(self.roll.pseudonyms()) {
+            return Err(DatasetError::Returned);
+        }
         let labelling = self.labelling.take().unwrap_or_else(|| Labelling {
             labels: self.before.labels.clone(),
             ..Labelling::default()

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::assess::{Knowledge, Measurement};
+use medveil_deid_core::delivery::Exports;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_report::Warning;
@@ -17,15 +18,13 @@ const COHORT: &str = "research-cohort";
 const LIMITED: &str = "hipaa-limited-data-set";
 
 impl Hospital {
-    fn withdrawing(&self, lines: &[&str]) -> RunOptions {
-        let mut options = self.options();
-        options.withdrawn = lines.iter().map(|line| (*line).to_owned()).collect();
-        options
+    fn increments(options: RunOptions) -> RunOptions {
+        RunOptions { exports: Some(Exports::Increments), ..options }
     }
 
     fn measure_delivery(&self, name: &str, files: &[Input], plan_name: &str) -> Measurement {
         let inputs = self.write(name, files);
-        let run = Run::new(plan(plan_name), self.options()).unwrap();
+        let run = Run::new(plan(plan_name), Hospital::increments(self.options())).unwrap();
         let request = run.request(&inputs, Language::En).unwrap();
         let cancelled = AtomicBool::new(false);
         let (out, job) = (self.path(name), runs::job(&cancelled));
@@ -49,9 +48,10 @@ fn absence_means_deletion_only_once_exports_are_stated_to_be_complete() {
         deliver("a", 0..40, hospital.options());
         let second = deliver("b", 40..80, hospital.options());
         assert_eq!(hospital.counts(), [40, 40, 0, 0, 0]);
-        assert!(warnings(&second, Warning::STUDY_RECORD).contains("--exports complete"));
         assert!(warnings(&second, Warning::DELIVERY).contains("adds to the earlier ones"));
 
+        let unstated = hospital.try_release("c", &export(2..79), plan(name), hospital.options());
+        assert!(unstated.err().unwrap().to_string().contains("lacks others (3)"));
         deliver("c", 2..79, Hospital::complete(hospital.options()));
         assert_eq!((hospital.counts(), hospital.last().deletions.len()), ([77, 0, 0, 3, 0], 3));
         deliver("d", 3..79, hospital.options());
@@ -63,21 +63,22 @@ fn absence_means_deletion_only_once_exports_are_stated_to_be_complete() {
 fn a_withdrawal_reaches_the_recipient_and_holds_until_it_is_taken_back() {
     let hospital = Hospital::new();
     let deliver = |name, patients, lines: &[&str]| {
-        hospital.try_release(name, &export(patients), plan(LIMITED), hospital.withdrawing(lines))
+        let options = Hospital::increments(hospital.withdrawing(lines));
+        hospital.try_release(name, &export(patients), plan(LIMITED), options)
     };
     deliver("a", 0..20, &[]).unwrap();
     deliver("b", 1..30, &[]).unwrap();
-    let third = deliver("c", 30..50, &[" P73000 ", "", "P99999"]).unwrap();
+    let third = deliver("c", 30..50, &[" P73000 ", "", "dismiss: P99999"]).unwrap();
     let gone = &hospital.rows("a/patients.csv", &[0]) - &hospital.rows("b/patients.csv", &[0]);
     assert_eq!(hospital.last().deletions, Vec::from_iter(gone.into_iter().flatten()));
-    assert!(warnings(&third, Warning::STUDY_RECORD).contains("the recipient holds (1)"));
+    assert!(warnings(&third, Warning::STUDY_FOLLOWED).contains("in force: 1, and dismissed: 1"));
     assert!(!std::fs::read_to_string(hospital.record()).unwrap().contains("P73000"));
 
     deliver("again", 30..50, &[]).unwrap();
     assert_eq!((hospital.last().number, hospital.last().deletions.len()), (3, 1));
-    assert!(deliver("d", 0..20, &[]).err().unwrap().to_string().contains("have withdrawn"));
-    assert!(deliver("d", 1..20, &["P73031,2024-05-01"]).is_err());
-    deliver("d", 0..20, &["+P73000"]).unwrap();
+    deliver("d", 0..20, &["P73031,2024-05-01"]).unwrap();
+    assert_eq!(hospital.counts(), [19, 0, 0, 1, 0]);
+    deliver("e", 0..20, &["+P73000"]).unwrap();
     assert_eq!(hospital.counts(), [20, 1, 0, 0, 0]);
 }
 
@@ -88,7 +89,12 @@ fn a_refusal_in_an_increment_reaches_the_recipient() {
         let cells = |at| format!("{},{}", demographics(at), if at == refuser { "yes" } else { "" });
         let files = [table("patients.csv", "sex,birth_date,objects", patients, cells)];
         hospital
-            .try_release(name, &files, with_rule("objects", "\"drop-row\""), hospital.options())
+            .try_release(
+                name,
+                &files,
+                with_rule("objects", "\"drop-row\""),
+                Hospital::increments(hospital.options()),
+            )
             .unwrap();
     }
     assert_eq!((hospital.counts(), hospital.last().deletions.len()), ([21, 20, 0, 1, 0], 1));

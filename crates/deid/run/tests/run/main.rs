@@ -43,4 +43,5 @@ mod together;
 mod true_values;
 mod typed_times;
 mod variables;
+mod withdrawals;
 mod workbooks;

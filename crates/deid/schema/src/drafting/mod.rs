@@ -8,6 +8,7 @@
 mod catalogue;
 mod classes;
 mod entries;
+mod own_numbers;
 mod persons;
 mod proposal;
 mod referrals;
@@ -16,6 +17,7 @@ mod results;
 mod tests;
 
 pub use self::classes::{cautions, column_classes, topics};
+pub use self::own_numbers::OwnColumns;
 pub use self::persons::is_about_others;
 pub use self::proposal::propose_clinical;
 pub use self::results::{is_omop_result, tells_stay_length, unit_headers};

@@ -123,8 +123,8 @@ impl RollCall {
         }
         if done.dropped.contains(&true) {
             let mut dropped = self.dropped.lock().unwrap_or_else(PoisonError::into_inner);
-            let unlisted = binding.unlisted_rows(rows);
-            let rows = (0..people.len()).filter(|row| done.dropped[*row] && !unlisted[*row]);
+            let excluded = binding.excluded_rows(rows);
+            let rows = (0..people.len()).filter(|row| done.dropped[*row] && !excluded[*row]);
             let room = LONGEST_ROLL.saturating_sub(dropped.len());
             dropped.extend(rows.map(|row| patient_key(people[row])).take(room));
         }

@@ -94,7 +94,7 @@ pub enum EnclaveCommand {
     Withdraw {
         #[command(flatten)]
         study: StudyFolder,
-        /// A file with one patient number per line
+        /// A file with one patient per line, under any of their numbers
         list: PathBuf,
     },
     /// End the study: delete its data for good, and write a certificate

@@ -78,7 +78,7 @@ pub(crate) const TEXTS: &[Texts] = &[
         "enclave withdraw",
         &[
             ("about", "删除撤回同意者的记录，并中止尚未放行的结果"),
-            ("list", "每行一个患者编号的文件"),
+            ("list", "每行一名患者的文件，可用其任一编号"),
         ],
     ),
     ("enclave destroy", &[("about", "结束研究：永久删除其数据，并出具销毁证明"), OUT]),

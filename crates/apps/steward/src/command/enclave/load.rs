@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, BufReader};
 use std::path::Path;
 
-use medveil_enclave::{Extract, csv, memory_folder, plan};
+use medveil_enclave::{Extract, Register, csv, memory_folder, plan};
 use medveil_run::{Released, Run, RunOptions};
 use medveil_words::words;
 
@@ -25,14 +25,16 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     };
     let [release, crosswalk, plain] =
         ["release", "ids.csv", "tables"].map(|name| scratch.join(name));
-    let released = deidentify(args, &release, &crosswalk, console)?;
+    let (register, _lock) = study.register()?;
+    let (released, register) = deidentify(args, register, [&release, &crosswalk], console)?;
     let mut plain = PlainTables::new(plain);
     plain.dictionary = load_schema(Some(&args.schema))?;
     plain.import("", &release, &released.receipt)?;
 
-    let patients = &mut patients(&crosswalk).map_err(Failure::invalid)?;
+    let patients = patients(&crosswalk).map_err(Failure::invalid)?;
     let (tables, inexact) = (plain.tables.clone(), plain.inexact.clone());
-    let extract = Extract { tables, source: &plain, patients, inexact, releases: [].into() };
+    let releases = [].into();
+    let extract = Extract { tables, source: &plain, patients, register, inexact, releases };
     let delivery = study.load(extract, args.epsilon)?;
 
     extract_summary::records(&released, true, console);
@@ -59,15 +61,16 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
 /// The pseudonyms never leave, so their key is used once and forgotten.
 fn deidentify(
     args: &LoadArgs,
-    out: &Path,
-    crosswalk: &Path,
+    register: Register,
+    [out, crosswalk]: [&Path; 2],
     console: &Console,
-) -> Result<Released, Failure> {
+) -> Result<(Released, Register), Failure> {
     let options = RunOptions {
         schema: Some(load_schema(Some(&args.schema))?),
         needs: args.needs.as_deref().map(load_needs).transpose()?,
         require_confirmed: true,
         crosswalk: Some(crosswalk.to_owned()),
+        register: Some(register),
         ..RunOptions::default()
     };
     let run = Run::new(plan::exact(), options).map_err(Failure::invalid)?;
@@ -75,18 +78,21 @@ fn deidentify(
 
     // A signal ends the process, and the memory folder with it.
     let cancelled = false.into();
-    Ok(medveil_run::deidentify(&request, out, false, &job(&args.run, &cancelled, &|_| ()))?)
+    let job = job(&args.run, &cancelled, &|_| ());
+    let released = medveil_run::deidentify(&request, out, false, &job)?;
+    Ok((released, run.into_register()))
 }
 
-/// The first and the last column of a crosswalk: a patient's number, and their pseudonym.
-fn patients(crosswalk: &Path) -> io::Result<impl Iterator<Item = io::Result<[String; 2]>>> {
+/// The last two columns of a crosswalk: a patient's number, and their pseudonym.
+fn patients(crosswalk: &Path) -> io::Result<Vec<[String; 2]>> {
     let mut reader = csv::Reader::new(BufReader::new(File::open(crosswalk)?), b',');
     reader.next_row()?;
-    Ok(std::iter::from_fn(move || {
-        let row = reader.next_row().transpose()?;
+    let mut patients = Vec::new();
+    while let Some(row) = reader.next_row()? {
+        let [.., number, pseudonym] = row else { continue };
         // An apostrophe keeps spreadsheets from reading a number as a formula.
-        Some(row.map(|row| {
-            [&row[0], &row[row.len() - 1]].map(|it| it.strip_prefix('\'').unwrap_or(it).to_owned())
-        }))
-    }))
+        let plain = |cell: &String| cell.strip_prefix('\'').unwrap_or(cell).to_owned();
+        patients.push([plain(number), plain(pseudonym)]);
+    }
+    Ok(patients)
 }

@@ -10,8 +10,8 @@ pub mod runs;
 use std::fs;
 use std::path::{Component, Path};
 
-use medveil_enclave::{EnclaveError, Files, Role, Study, evidence};
-use medveil_errors::{Coded, message};
+use medveil_enclave::{EnclaveError, Files, Finding, Role, Study, evidence};
+use medveil_errors::Coded;
 use medveil_words::{Words, words};
 
 pub use self::args::EnclaveCommand;
@@ -122,23 +122,12 @@ fn verify(folder: &Path, host: &str, console: &Console) -> Result<(), Failure> {
 }
 
 fn withdraw(study: &Study, list: &Path, console: &Console) -> Result<(), Failure> {
-    let lines = medveil_run::read_withdrawals(list)?;
-    let numbers = lines.iter().map(|line| line.trim().trim_matches('"').to_owned());
-    let numbers: Vec<String> = numbers.filter(|number| !number.is_empty()).collect();
-    let done = study.withdraw(&numbers)?;
-    note(console, &words!("patients removed: {}", "已删除患者：{} 名", done.removed));
-    if done.unknown.is_empty() {
-        return Ok(());
+    let done = study.withdraw(&medveil_run::read_withdrawals(list)?)?;
+    for finding in Finding::summarise(&done.findings) {
+        note(console, &finding.into());
     }
-    let entries = Vec::from_iter(done.unknown.iter().map(|at| (at + 1).to_string()));
-    Err(Failure::refusal(message!(
-        "study.withdrawn",
-        "these entries of the list match no patient of the study: {}; check their spelling. They \
-         still apply to later loads",
-        "清单中的以下条目与本研究的患者均不匹配：第 {} 条；请核对写法。\
-         日后载入数据时仍会排除这些编号",
-        console.list(&entries, 10)
-    )))
+    note(console, &words!("patients removed: {}", "已删除患者：{} 名", done.removed));
+    done.hold.map_or(Ok(()), |reason| Err(Failure::refusal(reason)))
 }
 
 /// Writes a new folder. It is made first, because `make` may do what cannot be undone.

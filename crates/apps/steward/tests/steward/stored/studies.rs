@@ -89,12 +89,12 @@ fn a_patient_who_withdrew_from_a_stored_study_stays_out() {
     assert_eq!(listed, home.text("withdrawal/deletions.csv"));
 
     // December's export still has the patient.
-    let said = study.deliver("december");
-    assert!(said.code != Some(0) && said.stderr.contains("withdraw"), "{}", said.all());
-    assert!(!home.path("withdrawal/next").exists());
+    let (said, withdrawn) = (study.deliver("december"), listed.lines().nth(1).unwrap());
+    assert!(said.code == Some(0) && said.stderr.contains("in force: 1"), "{}", said.all());
+    assert!(!study.delivery("next").patients().contains(withdrawn));
+    std::fs::remove_dir_all(home.path("withdrawal/next")).unwrap();
 
     study.assert_goes_on();
-    let withdrawn = listed.lines().nth(1).unwrap();
     assert!(!study.delivery("next").patients().contains(withdrawn));
 }
 

@@ -9,6 +9,7 @@
 //! | module | passes | merged by |
 //! |---|---|---|
 //! | `schema` | profiles, join counts, common dates | the driver; they are bounded |
+//! | `schema` | the rows of patients who have withdrawn | the driver |
 //! | `schema` | identifiers; the patient of each visit | a task for each shard |
 //! | `plan` | facts about patients, global search, local recoding | one task |
 //! | `shards` | local recoding of demographics alone, in a large cohort | a task for each shard |

@@ -12,6 +12,8 @@ use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::refusers::Refusers;
+use medveil_persons::register::Exclusion;
 use medveil_risk::{Guide, Linker};
 use medveil_schema::Index;
 use medveil_schema::parts::SharedIndex;
@@ -40,6 +42,7 @@ pub(super) struct PlanCommand {
     kinds: Vec<(String, Option<Kind>)>,
     #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
     precedent: Precedent,
+    exclusion: Exclusion,
     schema: String,
     index: SharedIndex,
     facts: PortableFacts,
@@ -90,6 +93,7 @@ impl ClusterPass {
         let command = PlanCommand {
             kinds: findings.into_iter().map(|finding| (finding.name, finding.kind)).collect(),
             precedent: terms.study.precedent(),
+            exclusion: terms.study.refusers().exclusion().cloned().unwrap_or_default(),
             schema: extract.schema().to_toml(),
             index: extract.index().to_shared(),
             facts: terms.beside.alike.map(SharedFacts::facts).unwrap_or_default(),
@@ -180,7 +184,8 @@ impl PlanCommand {
             kinds: Some(Arc::new(self.kinds.into_iter().collect())),
         };
         let extract = Extract::fixed(schema::parse(&self.schema)?).with_index(index);
-        let study = &study.clone().following(self.precedent).with_extract(extract.limited_by(plan));
+        let study = study.clone().following(self.precedent).without(Refusers::new(self.exclusion));
+        let study = &study.with_extract(extract.limited_by(plan));
         let (grain, counted, first) = (self.grain, self.counted, task.first);
         let beside = TableContext {
             file,

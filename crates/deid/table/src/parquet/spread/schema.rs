@@ -1,17 +1,20 @@
 //! The schema stage on a cluster: profiles, the index, and the join from visits to patients.
 
+use std::collections::BTreeSet;
+
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::as_json;
 use medveil_deid_core::error::TableError;
+use medveil_persons::register::Wanted;
 use medveil_schema::locator::Survey;
 use medveil_schema::parts::{IdentifierShard, Owners};
 use medveil_schema::variables::{AgeReading, Shape};
-use medveil_schema::{Cells, Identifiers, Indexer, Profile, Schema, Table};
+use medveil_schema::{Cells, Identifiers, Index, Indexer, Profile, Schema, Table};
 
 use super::exchange::{Exchange, MessageTopic, ONE, READ, Step, Tasks};
 use super::partition::{PartitionTask, TaskCommand};
 use super::{Spread, encode, incomplete};
-use crate::{Parquet, TableFormat};
+use crate::{FoundRow, LinkedTable, Parquet, PatientRows, TableFormat};
 
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(super) enum SchemaCommand {
@@ -30,6 +33,11 @@ pub(super) enum SchemaCommand {
     Index(ShardedTable, Vec<bool>),
     MergeIdentifiers,
     FindIdentifiers(Vec<String>),
+    SearchPatients(
+        #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")] Table,
+        PatientRows,
+        Wanted,
+    ),
 }
 
 /// A table of a schema, and the number of shards that its partitions send to.
@@ -111,6 +119,21 @@ impl Spread {
         Ok(found)
     }
 
+    /// Does what [`PatientRows::search`] does, for all records that name their patient directly.
+    pub fn search_patients(
+        &self,
+        table: &Table,
+        rows: &PatientRows,
+        wanted: &Wanted,
+        found: &mut BTreeSet<FoundRow>,
+    ) -> Result<(), TableError> {
+        if table.through.is_some() {
+            return Ok(());
+        }
+        let command = SchemaCommand::SearchPatients(table.clone(), rows.clone(), wanted.clone());
+        self.each(&step(READ, command)?, |part: BTreeSet<FoundRow>| found.extend(part))
+    }
+
     fn join(&self, table: &Table, is_final: bool) -> Result<(), TableError> {
         let key = table.through.as_ref().and_then(|_| table.link()?.key.clone());
         let Some(key) = key else { return Ok(()) };
@@ -174,6 +197,14 @@ impl SchemaCommand {
             }
             SchemaCommand::FindIdentifiers(texts) => {
                 encode(&identifiers(task)?.occurring_in(&texts))
+            }
+            SchemaCommand::SearchPatients(table, rows, wanted) => {
+                let (index, mut found) = (Index::default(), BTreeSet::new());
+                let linked = LinkedTable { table: &table, index: &index, canonical: &|_| None };
+                variables(task, &table, AgeReading::AsWritten, &mut |block| {
+                    rows.search(linked, block, &wanted, &mut found);
+                })?;
+                encode(&found)
             }
         }
     }

@@ -39,8 +39,8 @@ pub(super) fn run(args: &ServeArgs, project: RequestId, console: &Console) -> Re
     let plain = convert(&fetched, scratch.join("tables"))?;
     let (tables, inexact) = (plain.tables.clone(), plain.inexact.clone());
     // The hospitals apply withdrawals, so the host needs no patient numbers.
-    let patients = &mut std::iter::empty();
-    let extract = Extract { tables, source: &plain, patients, inexact, releases };
+    let (patients, register) = Default::default();
+    let extract = Extract { tables, source: &plain, patients, register, inexact, releases };
     let number = study.load(extract, args.epsilon)?.number;
     console.note(console.say(
         format!("request/{project}: delivery {number} is loaded"),

@@ -1,0 +1,72 @@
+//! Looks up a study's withdrawals in the export, before any record is used.
+//!
+//! The [register](medveil_persons::register) decides whom each line names. Its result goes into the
+//! study as [`Refusers`], which every format asks for each record.
+//!
+//! | module | job |
+//! |---|---|
+//! | `export` | shows the register the patients of all formats |
+//! | `files` | withholds the notes and documents of those who have withdrawn |
+//! | `notices` | tells the steward whom the lines have found |
+
+mod export;
+mod files;
+mod notices;
+
+use std::fs;
+use std::path::Path;
+
+use medveil_deid_core::input;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::refusers::Refusers;
+
+use self::export::RunExport;
+pub(crate) use self::files::withhold_files;
+pub(crate) use self::notices::warnings;
+use crate::error::DatasetError;
+use crate::request::Request;
+use crate::source::Source;
+use crate::succession::stop;
+
+/// The lines of a file of withdrawn patients.
+pub fn read_withdrawals(path: &Path) -> Result<Vec<String>, DatasetError> {
+    let lines = fs::read(path).and_then(|bytes| {
+        let text = input::decode(&bytes)?.replace("\r\n", "\n");
+        Ok(text.split(['\r', '\n']).map(str::to_owned).collect())
+    });
+    lines.map_err(|error| DatasetError::File { file: path.display().to_string(), error })
+}
+
+/// The patients whom the run must leave out. A run that repeats a release has them already.
+///
+/// # Errors
+/// A line of the list holds the release.
+pub(crate) fn find(
+    request: &Request<'_>,
+    sources: &[Source],
+    job: &Job<'_>,
+) -> Result<Refusers, DatasetError> {
+    let terms = request.study.delivery_terms();
+    let register = &mut *terms.register();
+    if !terms.remembers_numbers && terms.list.is_empty() && register.withdrawals.is_empty() {
+        return Ok(request.study.refusers().clone());
+    }
+
+    let job = &Job { progress: &|_| (), ..*job };
+    let mut export = RunExport::new(request, sources, job);
+    export.remember(&mut register.numbers)?;
+    if terms.remembers_numbers {
+        register.judge_duplicates(&mut export)?;
+    }
+    register.enter(&terms.list, terms.occasion);
+    if !register.withdrawals.is_empty() {
+        export.open_deliveries()?;
+    }
+    register.settle(&mut export)?;
+    register.withdrawals.add_pseudonyms(export.delivered_pseudonyms());
+
+    match register.withdrawals.hold() {
+        Some(reason) => Err(stop(request, notices::with_advice(reason, request))),
+        None => Ok(Refusers::new(register.withdrawals.exclusion().clone())),
+    }
+}

@@ -1,0 +1,36 @@
+//! Tells the steward whom the lines of a list have found, by pseudonyms alone.
+
+use medveil_errors::{Message, message, phrase};
+use medveil_persons::register::{Finding, Status};
+use medveil_report::Warning;
+
+use crate::request::Request;
+
+/// A note on each line that is new or in the run's list, and one on all withdrawals together.
+pub(crate) fn warnings(request: &Request<'_>) -> Vec<Warning> {
+    let findings = request.study.delivery_terms().register().withdrawals.findings();
+    let mut notes = Finding::summarise(&findings);
+    let count = |status| findings.iter().filter(|finding| finding.status == status).count();
+    let (found, dismissed) = (count(Status::Withdrawn), count(Status::Dismissed));
+    if found + dismissed > 0 {
+        let total = phrase!(
+            "withdrawals in force: {found}, and dismissed: {dismissed}",
+            "现行撤回 {found} 条，已忽略 {dismissed} 条"
+        );
+        notes.push(with_advice(total, request));
+    }
+    let warning = |note: Message| Warning { code: Warning::STUDY_FOLLOWED, words: note.into() };
+    notes.into_iter().map(warning).collect()
+}
+
+/// Adds the command that shows the patients, if the run records them.
+pub(super) fn with_advice(text: Message, request: &Request<'_>) -> Message {
+    match request.study.record_place() {
+        Some(place) if place.trial.is_none() => message!(
+            text,
+            "{text}; `medveil deliveries --withdrawals` shows whom each line has found",
+            "{text}；可用 `medveil deliveries --withdrawals` 查看每行对应的患者"
+        ),
+        _ => text,
+    }
+}

@@ -1,0 +1,46 @@
+//! The rows that a run treats as if the export lacked them.
+
+use medveil_persons::register::{Exclusion, NumberRole};
+
+use crate::bind::Binding;
+use crate::block::ColumnBlock;
+
+impl Binding {
+    /// Whether each row is of a patient who has withdrawn, or of an item that the study does not
+    /// list. Such a row is neither released, nor counted as suppressed, nor part of the risk.
+    pub(crate) fn excluded_rows(&self, rows: &ColumnBlock) -> Vec<bool> {
+        let mut excluded = self.unlisted_rows(rows);
+        if let Some(exclusion) = self.refusers.exclusion() {
+            let refused = self.refused_rows(rows, exclusion);
+            excluded.iter_mut().zip(refused).for_each(|(row, is_refused)| *row |= is_refused);
+        }
+        excluded
+    }
+
+    fn refused_rows(&self, rows: &ColumnBlock, exclusion: &Exclusion) -> Vec<bool> {
+        let answer = |cell: &str| {
+            let patient = self.patient_of(cell);
+            (!patient.is_empty()).then(|| self.refusers.contains(&patient))
+        };
+        let mut refused: Vec<Option<bool>> = match self.patient {
+            Some(at) => rows.columns[at].map(answer),
+            None => vec![None; rows.rows()],
+        };
+
+        // A result may outlast its visit in the export, and a row may lack its patient's key.
+        let is_reference = self.model.as_ref().is_some_and(|model| model.table.reference);
+        if refused.contains(&None) && !is_reference {
+            for (at, column) in self.columns.iter().enumerate() {
+                let is_number = column.finding.kind.and_then(NumberRole::of).is_some();
+                if !is_number && self.patient != Some(at) {
+                    continue;
+                }
+                let named = rows.columns[at].map(|cell| exclusion.has_number_or_visit(cell));
+                for (row, is_named) in refused.iter_mut().zip(named) {
+                    *row = row.or(is_named.then_some(true));
+                }
+            }
+        }
+        refused.into_iter().map(|row| row == Some(true)).collect()
+    }
+}
