@@ -54,7 +54,8 @@
 //! executor
 //!     .message(message, &noise.record(0, [0; 32]), &mut executor.scratch(), &mut out)
 //!     .unwrap();
-//! assert_eq!(out, b"MSH|^~\\&|LAB\rPID|1||9||||1980\r");
+//! // The name is a required field, so it becomes HL7's null.
+//! assert_eq!(out, b"MSH|^~\\&|LAB\rPID|1||9||\"\"||1980\r");
 //! ```
 
 mod batch;

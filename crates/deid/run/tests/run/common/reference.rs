@@ -332,7 +332,14 @@ pub fn without_labels(value: &mut Value) {
 pub fn without_masks(value: &mut Value) {
     match value {
         Value::Object(map) => {
-            map.retain(|_, member| !is_mask(member));
+            // A required choice is masked as this text, beside its `_` sibling.
+            let masked = map.iter().filter(|(_, member)| is_mask(member));
+            let texts = Vec::from_iter(
+                masked.filter_map(|(key, _)| Some(key.strip_prefix('_')?.to_owned())),
+            );
+            map.retain(|key, member| {
+                !(is_mask(member) || texts.contains(key) && member == "masked")
+            });
             map.values_mut().for_each(without_masks);
         }
         Value::Array(items) => items.iter_mut().for_each(without_masks),
