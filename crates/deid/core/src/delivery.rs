@@ -50,8 +50,9 @@ pub struct DeliveryTerms {
     pub list: Arc<[String]>,
     /// Lists with the same occasion [correct each other](Register::enter).
     pub occasion: u64,
-    /// Whether the register is kept, and so learns all numbers even if nobody has withdrawn.
-    pub remembers_numbers: bool,
+    /// Whether later runs follow this one. The register then learns all numbers, even if nobody has
+    /// withdrawn.
+    pub is_kept: bool,
     /// Clones share it, so the caller of a run sees what its lines have found, even if it fails.
     pub register: Arc<Mutex<Register>>,
 }

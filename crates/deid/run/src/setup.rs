@@ -157,7 +157,7 @@ impl Run {
             exports: options.exports,
             list: options.withdrawn.into(),
             occasion: 0,
-            remembers_numbers: options.register.is_some(),
+            is_kept: options.register.is_some(),
             register: Arc::new(options.register.unwrap_or_default().into()),
         };
         let study = Study::new(&key, id, plan.head.suite, options.seed)

@@ -48,14 +48,14 @@ pub(crate) fn find(
 ) -> Result<Refusers, DatasetError> {
     let terms = request.study.delivery_terms();
     let register = &mut *terms.register();
-    if !terms.remembers_numbers && terms.list.is_empty() && register.withdrawals.is_empty() {
+    if !terms.is_kept && terms.list.is_empty() && register.withdrawals.is_empty() {
         return Ok(request.study.refusers().clone());
     }
 
     let job = &Job { progress: &|_| (), ..*job };
     let mut export = RunExport::new(request, sources, job);
     export.remember(&mut register.numbers)?;
-    if terms.remembers_numbers {
+    if terms.is_kept {
         register.judge_duplicates(&mut export)?;
     }
     register.enter(&terms.list, terms.occasion);

@@ -28,7 +28,7 @@ impl StudyRecord {
         Ok(DeliveryTerms {
             exports: given.exports.or(history.exports),
             // Runs without `--study` share one record, however unrelated their data are.
-            remembers_numbers: is_named(request),
+            is_kept: is_named(request),
             occasion: input_bytes,
             ..given.clone()
         })

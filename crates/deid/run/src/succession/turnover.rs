@@ -11,7 +11,7 @@ use medveil_errors::Message;
 use medveil_table::Labelling;
 use medveil_table::register::{Register, Roll};
 
-use super::{is_named, messages};
+use super::messages;
 use crate::request::Request;
 
 /// How a delivery changes the patients whom the recipient holds.
@@ -65,12 +65,13 @@ impl Turnover {
         turnover.deletions = deletions.into_iter().map(str::to_owned).collect();
 
         // Only the steward knows whether the others have left, or merely have no new records.
-        let is_stated = request.study.delivery_terms().exports.is_some();
+        let terms = request.study.delivery_terms();
+        let is_stated = terms.exports.is_some();
         let has_returned = counts.added < counts.patients;
-        if !is_stated && !is_complete && is_named(request) && has_returned && counts.absent > 0 {
+        if !is_stated && !is_complete && terms.is_kept && has_returned && counts.absent > 0 {
             return Err(messages::unstated_exports(counts.absent));
         }
-        let seems_increment = is_stated || is_named(request) || !has_returned;
+        let seems_increment = is_stated || terms.is_kept || !has_returned;
         if !is_complete || now.is_empty() {
             turnover.kept = held.filtered(|patient| !gone.contains(&patient));
             let forgotten = before.memory.waiting.iter().copied().filter(is_missing).count();
