@@ -71,11 +71,13 @@ pub fn export(home: &Home, export: &Export, has_notes: bool) {
     std::fs::create_dir_all(home.path("raw/notes")).unwrap();
     let mut table = "patient_id,mrn,nhs_number,birth_date,glucose\n".to_owned();
     for person in &export.rows {
-        let (nhs, born) = (nhs_number(*person), 1950 + person);
+        let (nhs, born) = (nhs_number(*person), 1950 + person * 11 % 37);
         for number in numbers(*person) {
+            let digit = 1 + number / 100 % 10;
             let width = if export.drops_zeros { 0 } else { 8 };
             let (mrn, glucose) = (640_000 + number, glucose(*person));
-            writeln!(table, "{number:0width$},MR{mrn},{nhs},{born}-03-14,{glucose}").unwrap();
+            writeln!(table, "{number:0width$},MR{mrn},{nhs},{born}-03-14,{glucose}{digit}")
+                .unwrap();
             if has_notes {
                 let note = format!("The scan has confirmed {}.\n", FINDINGS[*person]);
                 home.write(&format!("raw/notes/{number:08}.txt"), note);
@@ -91,7 +93,7 @@ pub fn with_results_in(text: &str) -> People {
 }
 
 fn glucose(person: Person) -> String {
-    format!("5.{person:02}7")
+    format!("5.{person:02}")
 }
 
 fn numbers(person: Person) -> Vec<usize> {

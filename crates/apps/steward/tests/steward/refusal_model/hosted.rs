@@ -82,6 +82,7 @@ const LOAD: &str = "enclave load study raw --schema dictionary.toml";
 const SCRIPT: &str = "\
 import csv
 rows = csv.DictReader(open('data/patients.csv'))
-letters = ''.join(chr(ord('a') + int(row['glucose'][2:4])) for row in rows)
+digits = [row['glucose'][2:4] for row in rows]
+letters = ''.join(chr(ord('a') + int(person)) for person in digits if person)
 open('output/people.txt', 'w').write('PEOPLE=' + letters + '\\n')
 ";
