@@ -92,8 +92,9 @@ pub fn with_results_in(text: &str) -> People {
     (0..FINDINGS.len()).filter(|person| text.contains(&glucose(*person))).collect()
 }
 
+/// A result that grew with the patient's number would be removed, as a copy of that number.
 fn glucose(person: Person) -> String {
-    format!("5.{person:02}")
+    format!("5.{:02}", person * 7 % FINDINGS.len())
 }
 
 fn numbers(person: Person) -> Vec<usize> {

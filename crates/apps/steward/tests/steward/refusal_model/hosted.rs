@@ -58,10 +58,10 @@ impl Hosted {
         self.ok("enclave submit study main.py --title Rows --code Ada");
         self.ok("enclave run study");
         let shown = self.ok(&format!("enclave review study {} --code Bo", self.runs)).all();
-        let (_, people) = shown.rsplit_once("PEOPLE=").expect("the output is shown");
-        let people = people.split_whitespace().next().unwrap().bytes();
-        let people = people.map(|letter| usize::from(letter - b'a'));
-        assert_eq!(People::from_iter(people), self.loaded, "rows");
+        let (_, letters) = shown.rsplit_once("PEOPLE=").expect("the output is shown");
+        let letters = letters.split_whitespace().next().unwrap().bytes();
+        let results: String = letters.map(|letter| format!("5.{:02} ", letter - b'a')).collect();
+        assert_eq!(hospital::with_results_in(&results), self.loaded, "rows");
     }
 
     fn is_held(&self, line: &str) -> bool {
@@ -78,11 +78,11 @@ impl Hosted {
 
 const LOAD: &str = "enclave load study raw --schema dictionary.toml";
 
-/// It writes a letter for the person of each result, since an output cannot quote results.
+/// It writes a letter for each result, since an output cannot quote results.
 const SCRIPT: &str = "\
 import csv
 rows = csv.DictReader(open('data/patients.csv'))
 digits = [row['glucose'][2:4] for row in rows]
-letters = ''.join(chr(ord('a') + int(person)) for person in digits if person)
+letters = ''.join(chr(ord('a') + int(pair)) for pair in digits if pair)
 open('output/people.txt', 'w').write('PEOPLE=' + letters + '\\n')
 ";
