@@ -74,6 +74,9 @@ pub struct RunOptions {
     pub review_images: bool,
     /// The folder of the plan's hierarchy files.
     pub plan_folder: Option<PathBuf>,
+    /// Lists of withdrawals with the same occasion [correct each other](Register::enter). By
+    /// default, these are the lists for the same export.
+    pub occasion: Option<std::num::NonZeroU64>,
     /// The folders of earlier releases to the same recipient.
     pub earlier: Vec<PathBuf>,
     /// Makes the run a trial. It follows the study's record, but leaves its own choices in this
@@ -156,7 +159,7 @@ impl Run {
         let terms = DeliveryTerms {
             exports: options.exports,
             list: options.withdrawn.into(),
-            occasion: 0,
+            occasion: options.occasion.map_or(0, u64::from),
             is_kept: options.register.is_some(),
             register: Arc::new(options.register.unwrap_or_default().into()),
         };

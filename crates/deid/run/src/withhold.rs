@@ -6,6 +6,7 @@
 
 use std::path::{Path, PathBuf};
 
+use medveil_deid_core::delivery::DeliveryTerms;
 use medveil_deid_core::detect::Options;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Invalid, Plan};
@@ -159,8 +160,10 @@ fn probe(
     }
     clear(folder)?;
     let mut alone = Sources { files: vec![source.clone()], ..Sources::default() };
+    // One file cannot tell whom the study's withdrawals name.
+    let study = &request.study.clone().with_delivery_terms(DeliveryTerms::default());
     let outcome =
-        pipeline::run(&Request { earlier: &[], ..*request }, &mut alone, None, folder, job);
+        pipeline::run(&Request { earlier: &[], study, ..*request }, &mut alone, None, folder, job);
     Ok(outcome.err().and_then(|error| fault(&error, source)))
 }
 

@@ -30,8 +30,13 @@ pub struct Extract<'a> {
     pub releases: BTreeMap<String, u64>,
 }
 
-/// The key of each patient in the tables, with their pseudonym.
-pub(super) type Roster = Vec<(PatientKey, String)>;
+/// A patient of the stored tables.
+pub(super) struct RosterEntry {
+    pub(super) key: PatientKey,
+    pseudonym: String,
+    /// It is empty in a roster of version 1.
+    pub(super) number: String,
+}
 
 pub(super) struct DummyTables(pub(super) Files);
 
@@ -46,9 +51,14 @@ impl Study {
             }
             let is_new = state.tables != tables || epsilon.get() > state.epsilon;
             state.tables = tables;
-            self.adopt_withdrawals(state, &mut register, &patients);
-            let roster = patients.into_iter().map(|[number, name]| (patient_key(&number), name));
-            self.deliver(state, source, (&roster.collect(), &register), inexact, releases)?;
+            let entry = |[number, pseudonym]: [String; 2]| RosterEntry {
+                key: patient_key(&number),
+                pseudonym,
+                number,
+            };
+            let roster: Vec<RosterEntry> = patients.into_iter().map(entry).collect();
+            self.adopt_withdrawals(state, &mut register, &roster);
+            self.deliver(state, source, (&roster, &register), inexact, releases)?;
             self.write_register(state, register)?;
             if is_new {
                 self.make_dummy_tables(state, epsilon)?;
@@ -118,7 +128,7 @@ impl Study {
         &self,
         state: &mut State,
         source: &dyn Source,
-        (roster, register): (&Roster, &Register),
+        (roster, register): (&[RosterEntry], &Register),
         inexact: Vec<String>,
         releases: BTreeMap<String, u64>,
     ) -> Result<usize> {
@@ -127,11 +137,12 @@ impl Study {
 
         let refusers: BTreeSet<_> = register.withdrawals.withdrawn().map(|(key, _)| key).collect();
         let (mut file, mut withdrawn) = (files.create(ROSTER)?, BTreeSet::new());
-        for (patient, pseudonym) in roster {
-            if refusers.contains(patient) {
+        for RosterEntry { key, pseudonym, number } in roster {
+            if refusers.contains(key) {
                 withdrawn.insert(pseudonym.as_str());
             } else {
-                file.append(format!("{patient:016x} {pseudonym}\n").as_bytes())?;
+                let number = number.replace(['\r', '\n'], " ");
+                file.append(format!("{key:016x} {pseudonym} {number}\n").as_bytes())?;
             }
         }
         file.finish()?;
@@ -208,13 +219,13 @@ fn copy_rows(
     Ok(hex::encode(digest.finalize()))
 }
 
-pub(super) fn read_roster(data: &DeliveryFiles) -> io::Result<Roster> {
-    let read = |line: io::Result<String>| {
-        let line = line?;
-        let entry =
-            line.split_once(' ').and_then(|(key, name)| Some((read_key(key)?, name.into())));
-        Ok(entry.ok_or(io::ErrorKind::InvalidData)?)
+pub(super) fn read_roster(data: &DeliveryFiles) -> io::Result<Vec<RosterEntry>> {
+    let parse = |line: &str| {
+        let mut fields = line.splitn(3, ' ');
+        let (key, pseudonym) = (read_key(fields.next()?)?, fields.next()?.to_owned());
+        Some(RosterEntry { key, pseudonym, number: fields.next().unwrap_or_default().to_owned() })
     };
+    let read = |line: io::Result<String>| Ok(parse(&line?).ok_or(io::ErrorKind::InvalidData)?);
     data.open(ROSTER)?.lines().map(read).collect()
 }
 

@@ -1,15 +1,17 @@
 //! Withdrawals from a study that no ledger governs. They use the register of every other study.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::fs::File;
 
 use medveil_deid_core::assess::person;
 use medveil_deid_core::refusers::patient_key;
 use medveil_errors::Message;
-use medveil_persons::register::{Export, Finding, PatientKey, Record, Register, Wanted, spellings};
+use medveil_persons::register::{
+    Export, Finding, NumberRole, PatientKey, Record, Register, Wanted, spellings,
+};
 
-use super::data::{Roster, read_roster};
+use super::data::{RosterEntry, read_key, read_roster};
 use super::{State, Study, today};
 use crate::evidence::Delivery;
 use crate::{EnclaveError, Result};
@@ -30,10 +32,10 @@ pub struct RegisterLock {
     _file: File,
 }
 
-/// The stored tables. They have no numbers to search, so the register's own must do.
+/// The stored tables. Of a patient's numbers, they know only the one that their records had.
 struct StoredTables<'a> {
     study: &'a Study,
-    patients: BTreeSet<PatientKey>,
+    patients: BTreeMap<PatientKey, &'a str>,
 }
 
 impl Study {
@@ -61,7 +63,7 @@ impl Study {
             let withdrawn = register.withdrawals.withdrawn().map(|(patient, _)| patient);
             let withdrawn: BTreeSet<PatientKey> = withdrawn.collect();
             let Delivery { inexact, releases, .. } = state.latest_delivery().clone();
-            let removed = match roster.iter().any(|(patient, _)| withdrawn.contains(patient)) {
+            let removed = match roster.iter().any(|patient| withdrawn.contains(&patient.key)) {
                 true => self.deliver(state, &data, (&roster, &register), inexact, releases)?,
                 false => 0,
             };
@@ -77,23 +79,22 @@ impl Study {
         &self,
         state: &mut State,
         register: &mut Register,
-        patients: &[[String; 2]],
+        roster: &[RosterEntry],
     ) {
         let before = state.unchecked_withdrawals.len();
-        for [number, _] in patients.iter().filter(|_| before > 0) {
+        for RosterEntry { number, .. } in roster.iter().filter(|_| before > 0) {
             let mut tags = spellings(number).map(|spelling| self.key.tag(PATIENT, &spelling));
             if tags.any(|tag| state.unchecked_withdrawals.remove(&tag)) {
                 register.withdrawals.add_unchecked(number);
             }
         }
         if state.unchecked_withdrawals.len() < before {
-            let roster = patients.iter().map(|[number, _]| (patient_key(number), String::new()));
-            self.settle(register, &roster.collect());
+            self.settle(register, roster);
         }
     }
 
-    fn settle(&self, register: &mut Register, roster: &Roster) {
-        let patients = roster.iter().map(|(patient, _)| *patient).collect();
+    fn settle(&self, register: &mut Register, roster: &[RosterEntry]) {
+        let patients = roster.iter().map(|patient| (patient.key, &*patient.number)).collect();
         let Ok(()) = register.settle(&mut StoredTables { study: self, patients });
     }
 }
@@ -101,17 +102,25 @@ impl Study {
 impl Export for StoredTables<'_> {
     type Error = Infallible;
 
-    fn search(&mut self, _: &Wanted) -> std::result::Result<Vec<Record>, Infallible> {
-        Ok(Vec::new())
+    fn search(&mut self, wanted: &Wanted) -> std::result::Result<Vec<Record>, Infallible> {
+        let found = self.patients.iter().filter(|(key, _)| wanted.has_patient(**key));
+        let record = |(patient, number): (&PatientKey, &&str)| Record {
+            patient: *patient,
+            // The roster does not tell whether one table had two spellings.
+            file: (*number).to_owned(),
+            numbers: vec![(NumberRole::Filed, RECORD_NUMBER.to_owned(), (*number).to_owned())],
+            ..Record::default()
+        };
+        Ok(found.map(record).collect())
     }
 
     /// The roster of version 1 has keyed digests, whose first bytes serve as keys.
     fn delivered(&self, number: &str) -> Option<PatientKey> {
-        let digest = super::data::read_key(&self.study.key.tag(PATIENT, number));
+        let digest = read_key(&self.study.key.tag(PATIENT, number));
         [Some(patient_key(number)), digest]
             .into_iter()
             .flatten()
-            .find(|it| self.patients.contains(it))
+            .find(|it| self.patients.contains_key(it))
     }
 
     fn with_pseudonym(&self, _: &str) -> Option<PatientKey> {
@@ -120,3 +129,4 @@ impl Export for StoredTables<'_> {
 }
 
 const PATIENT: &str = "patient";
+const RECORD_NUMBER: &str = "record number";

@@ -65,6 +65,18 @@ fn only_what_two_other_people_approve_leaves_a_study() {
 
 #[test]
 #[ignore = "needs a sandbox"]
+fn no_output_is_approved_while_a_withdrawal_names_nobody() {
+    let host = Host::new();
+    let (study, run) = (&host.study, host.run("a.py", COUNT));
+    let review = || code(study.review(&host.reviewers[0], run, approve(&["n.txt"])));
+    study.withdraw(&["MRN9999".into()]).unwrap();
+    assert_eq!(review(), "enclave.state");
+    study.withdraw(&["dismiss: MRN9999".into()]).unwrap();
+    assert_eq!(review(), "ok");
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
 fn one_refusal_or_a_withdrawal_during_review_stops_the_output() {
     let host = Host::new();
     let Host { study, reviewers: [first, second], .. } = &host;

@@ -44,3 +44,18 @@ def test_increments_of_needed_variables_equal_those_of_one_machine(spread, key, 
     respelt = {"visits": spread(visits_in(2025, ("Female", "Male")))}
     with pytest.raises(medveil.DataError, match="spelt or grouped differently"):
         medveil.spark.deidentify(respelt, plan, key, out=tmp_path / "respelt", **terms)
+
+
+def test_withdrawn_patients_stay_out_as_on_one_machine(spread, key, tmp_path):
+    visits = visits_in(2020).append_column("mrn", [[str(640_000 + at) for at in PATIENTS]])
+    other_key = shutil.copy(key, tmp_path / "other.key")
+    terms = {"study": "ageing", "withdrawn": ["640007", "p000150"]}
+    plan = medveil.Plan("research-cohort")
+    medveil.spark.deidentify({"visits": spread(visits)}, plan, key, out=tmp_path / "a", **terms)
+    rows = written(tmp_path / "a" / "visits.parquet")
+    assert rows.num_rows == len(PATIENTS) - 2
+    assert rows == plan.apply({"visits": visits}, key=other_key, **terms).tables["visits"]
+
+    terms["withdrawn"] = ["64008"]
+    with pytest.raises(medveil.DataError, match="line 1: no patient has this number"):
+        medveil.spark.deidentify({"visits": spread(visits)}, plan, key, out=tmp_path / "b", **terms)

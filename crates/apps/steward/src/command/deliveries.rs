@@ -81,7 +81,7 @@ fn print_deletions(study: &StudyHistory, number: u32, console: &Console) -> Resu
 }
 
 /// A row for each record of the person whom a line has found, and for each doubtful one.
-fn print_withdrawals(findings: &[Finding], console: &Console) -> Result<(), Failure> {
+pub(super) fn print_withdrawals(findings: &[Finding], console: &Console) -> Result<(), Failure> {
     let mut text = "line,status,found_by,number,column,name,birth_date,pseudonym\n".to_owned();
     for finding in findings {
         let (status, nobody) = (finding.status.name(), Patient::default());

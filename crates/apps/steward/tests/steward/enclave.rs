@@ -19,6 +19,10 @@ fn a_study_takes_only_confirmed_columns_and_knows_its_patients_by_number() {
     let said = run(&home, "enclave withdraw study withdrawn.txt");
     assert!(said.stderr.contains("patients removed: 1") && !said.all().contains("P9999"));
     assert_eq!(said.code, Some(1));
+    assert!(run(&home, LOAD).stderr.contains("withdrawals holds"));
+    home.write("withdrawn.txt", "p 7009");
+    let shown = ok(&home, "enclave withdraw study withdrawn.txt --show").stdout;
+    assert!(shown.contains("p 7009,withdrawn,patient_id,P7009,"), "{shown}");
     assert!(crate::names(&home.path("study")).iter().all(|name| !name.starts_with('.')));
 }
 

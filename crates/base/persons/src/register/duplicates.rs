@@ -24,7 +24,9 @@ impl Register {
             let pairs =
                 holders.iter().flat_map(|one| holders.iter().map(move |other| (one, other)));
             let pairs = pairs.filter(|(one, other)| one.patient < other.patient);
-            let pairs = pairs.filter(|(one, other)| is_same_series(one, other));
+            let pairs = pairs.filter(|(one, other)| {
+                is_same_series(one, other) || [one.role, other.role] == [NumberRole::Filed; 2]
+            });
             open.extend(pairs.map(|(one, other)| (one.patient, other.patient)));
         }
         open.retain(|pair| !self.numbers.verdicts.contains_key(pair));
@@ -36,6 +38,7 @@ impl Register {
         let records = export.search(&Wanted::patients(patients))?;
         // The export may lack one of a pair, and no later one need be searched for it.
         self.numbers.verdicts.extend(open.into_iter().map(|pair| (pair, false)));
+        self.add_records(&records);
         self.judge(&records);
         Ok(())
     }

@@ -150,7 +150,7 @@ impl Register {
         entries
     }
 
-    fn add_records(&mut self, records: &[Record]) {
+    pub(super) fn add_records(&mut self, records: &[Record]) {
         let mut filed = BTreeMap::new();
         for record in records {
             for (role, source, number) in &record.numbers {

@@ -40,6 +40,9 @@ impl Register {
     /// Those of the search.
     pub fn settle<E: Export>(&mut self, export: &mut E) -> Result<(), E::Error> {
         self.numbers.sort();
+        // What its own list has overruled must not take effect once that list is gone.
+        let is_stale = |line: &Line| line.status == Status::Overruled && line.position.is_none();
+        self.withdrawals.lines.retain(|line| !is_stale(line));
         if self.withdrawals.is_empty() {
             return Ok(());
         }

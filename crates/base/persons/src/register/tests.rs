@@ -242,6 +242,10 @@ fn two_counters_that_overlap_are_told_apart_by_their_columns() {
 fn two_spellings_in_one_table_are_two_patients() {
     assert_eq!(once(&["42", "0042"], "42"), ["withdrawn", "42"]);
     assert_eq!(once(&["42", "0042"], "042"), ["ambiguous", ""]);
+
+    let register = &mut Register::default();
+    run(register, &["42", "0042"], "", 1);
+    assert_eq!(run(register, &["0042"], "42", 2), ["withdrawn", ""]);
 }
 
 #[test]
@@ -249,9 +253,11 @@ fn only_a_later_list_takes_a_withdrawal_back() {
     let register = &mut Register::default();
     run(register, &WARD, "9434765919", 1);
     assert_eq!(run(register, &WARD, "P001007\n+52107", 2)[1], "P001007");
-    assert_eq!(run(register, &WARD, "+p001007", 3), ["consents", ""]);
-    assert_eq!(run(register, &WARD, "+p001007", 4), ["consents", ""]);
-    assert_eq!(run(register, &WARD, "+p001007\n52107", 5), ["withdrawn", "P001007"]);
+    assert_eq!(run(register, &WARD, "P001007\n+52107\nP9", 2)[1], "P001007");
+    assert_eq!(run(register, &WARD, "dismiss: P9", 2)[1], "P001007");
+    assert_eq!(run(register, &WARD, "+p001007", 3), ["consents dismissed", ""]);
+    assert_eq!(run(register, &WARD, "+p001007", 4), ["consents dismissed", ""]);
+    assert_eq!(run(register, &WARD, "+p001007\n52107", 5), ["withdrawn dismissed", "P001007"]);
 }
 
 #[test]

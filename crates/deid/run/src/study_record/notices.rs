@@ -7,7 +7,7 @@ use medveil_errors::{Message, phrase};
 use super::commit::RecordUpdate;
 use super::history::{StoredDelivery, StoredHistory};
 use crate::request::{Request, RunOutcome};
-use crate::succession::{is_named, recodes};
+use crate::succession::{is_named, is_trial, recodes};
 
 /// The delivery in one line.
 pub(super) fn summary(entry: &StoredDelivery, request: &Request<'_>) -> Option<Message> {
@@ -91,13 +91,17 @@ pub(super) fn warnings(
         ));
     }
     if let Some(delivered) = delivered.filter(|own| own.has_labels || is_named(request)) {
-        all.extend(about_patients(counts, delivered.deletions.len() as u64));
+        all.extend(about_patients(counts, delivered.deletions.len() as u64, is_trial(request)));
         all.extend(delivered.warnings.iter().cloned().map(Message::from));
     }
     all
 }
 
-fn about_patients(counts: DeliveryCounts, listed: u64) -> impl Iterator<Item = Message> {
+fn about_patients(
+    counts: DeliveryCounts,
+    listed: u64,
+    is_trial: bool,
+) -> impl Iterator<Item = Message> {
     let DeliveryCounts { number, patients, added, waiting, gone, absent, .. } = counts;
     let before = patients - added + gone;
     let waits = phrase!(
@@ -115,6 +119,10 @@ fn about_patients(counts: DeliveryCounts, listed: u64) -> impl Iterator<Item = M
             "the deletion list lacks patients who are gone, because their pseudonyms are not on \
              record; the recipient must replace the last delivery with this one",
             "部分退出患者的假名未被记录，删除清单并不完整；接收方须用本次交付整体替换上次交付"
+        ),
+        false if is_trial => phrase!(
+            "the recipient must delete the patients who are gone; send the deletion list too",
+            "接收方须删除已退出的患者；请一并交付删除清单"
         ),
         false => phrase!(
             "the recipient must delete the patients who are gone; `medveil deliveries \

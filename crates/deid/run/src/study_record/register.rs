@@ -207,6 +207,11 @@ fn entry(receipt: &Receipt) -> &Value {
 const DELIVERY: &str = "delivery";
 const EXCLUDES: &str = "excludes";
 
+/// Whether a release has left out patients who had withdrawn.
+pub(super) fn excludes(receipt: Receipt) -> bool {
+    receipt.files.first().is_some_and(|file| receipt.utility[&file.path][EXCLUDES].is_string())
+}
+
 /// The patients whom a finished run has left out, as its repetition needs them.
 pub(super) fn exclusion(request: &Request<'_>) -> Sealed {
     let register = request.study.delivery_terms().register();

@@ -102,6 +102,7 @@ impl StudyRecord {
     ) -> Result<RunOutcome, DatasetError> {
         let terms = self.terms(request, input_bytes(&sources))?;
         let releases = [request.earlier, self.adopted.as_slice()].concat();
+        self.check_withdrawals_known(request, &releases)?;
         self.start = StartingState::new(
             (&self.record, self.file.as_ref()),
             (&releases, terms.exports),

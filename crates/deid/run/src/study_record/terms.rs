@@ -2,16 +2,19 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::path::PathBuf;
 
 use medveil_deid_core::delivery::{DeliveryTerms, Sealed};
+use medveil_errors::{message, phrase};
 use medveil_persons::register::{Register, Withdrawals};
 
 use super::file::RecordFile;
 use super::history::StoredHistory;
-use super::{StudyRecord, commit};
+use super::register::excludes;
+use super::{StudyRecord, commit, receipts};
 use crate::error::DatasetError;
 use crate::request::Request;
-use crate::succession::{is_named, lost_register};
+use crate::succession::{is_named, is_trial, lost_register, stop};
 
 impl StudyRecord {
     /// The terms of a run on an export of this size. Their register is reset to the stored one.
@@ -24,14 +27,43 @@ impl StudyRecord {
         if let Some(file) = &self.file {
             *given.register() = history.register(file).ok_or_else(|| lost_register(request))?;
         }
-        self.occasion = Some(input_bytes);
+        let occasion = if given.occasion == 0 { input_bytes } else { given.occasion };
+        self.occasion = Some(occasion);
         Ok(DeliveryTerms {
             exports: given.exports.or(history.exports),
             // Runs without `--study` share one record, however unrelated their data are.
             is_kept: is_named(request),
-            occasion: input_bytes,
+            occasion,
             ..given.clone()
         })
+    }
+
+    /// Refuses to rebuild a record without the withdrawals that its `releases` have followed.
+    pub(super) fn check_withdrawals_known(
+        &self,
+        request: &Request<'_>,
+        releases: &[PathBuf],
+    ) -> Result<(), DatasetError> {
+        let terms = request.study.delivery_terms();
+        let has_none = terms.list.is_empty() && terms.register().withdrawals.is_empty();
+        let is_rebuilt = self.record.history.entries.is_empty();
+        if !has_none || !is_rebuilt || !receipts(releases, request.study.id()).any(excludes) {
+            return Ok(());
+        }
+        let advice = match is_trial(request) {
+            true => phrase!("give all withdrawals again", "请重新给出全部撤回清单"),
+            false => phrase!(
+                "give all withdrawals again with --withdrawn",
+                "请用 --withdrawn 重新给出全部撤回清单"
+            ),
+        };
+        let reason = message!(
+            "study.withdrawn",
+            "an earlier release has left out patients who had withdrawn, and the study's record \
+             lacks them; {advice}",
+            "此前的发布包排除了已撤回同意的患者，而研究记录中没有这些撤回；{advice}"
+        );
+        Err(stop(request, reason))
     }
 
     /// Whether the last delivery has followed every line of the run's list already.

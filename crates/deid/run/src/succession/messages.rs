@@ -128,18 +128,16 @@ pub(super) fn unfollowed_withdrawals() -> Message {
 /// For an export that is not known to be complete. It lacks `forgotten` patients who were waiting.
 pub(super) fn of_increment(
     counts: DeliveryCounts,
-    seems_increment: bool,
+    advice: Option<Message>,
     forgotten: usize,
 ) -> impl Iterator<Item = Message> {
     let DeliveryCounts { absent, waiting, .. } = counts;
-    let unstated = phrase!(
-        "the export lacks earlier patients ({absent}), and the recipient keeps them; if they have \
-         left the study, run again with `--exports complete`; if it has only new records under \
-         unchanged patient numbers, state `--exports increments`",
-        "此前的患者中有 {absent} 名不在本次导出中，接收方将继续保留其数据；若他们已退出研究，\
-         请加上 `--exports complete` 重新运行；若只导出了新记录且患者编号未变，\
-         请声明 `--exports increments`"
-    );
+    let unstated = advice.filter(|_| absent > 0).map(|advice| {
+        phrase!(
+            "the export lacks earlier patients ({absent}), and the recipient keeps them; {advice}",
+            "此前的患者中有 {absent} 名不在本次导出中，接收方将继续保留其数据；{advice}"
+        )
+    });
     let unsent = phrase!(
         "the records of waiting patients are not stored; let the next export cover this period too",
         "暂缓患者的记录不会被保存；下次导出时请一并包含本期数据"
@@ -149,12 +147,25 @@ pub(super) fn of_increment(
          their records are exported again",
         "上次暂缓的患者中有 {forgotten} 名不在本次导出中；须重新导出其记录，才能交付"
     );
-    let all = [
-        (absent > 0 && !seems_increment, unstated),
-        (absent > 0 && waiting > 0, unsent),
-        (forgotten > 0, lost),
-    ];
-    all.into_iter().filter_map(|(applies, message)| applies.then_some(message))
+    let all = [(absent > 0 && waiting > 0, unsent), (forgotten > 0, lost)];
+    let others = all.into_iter().filter_map(|(applies, message)| applies.then_some(message));
+    unstated.into_iter().chain(others)
+}
+
+/// The advice for an export that may or may not be an increment.
+pub(super) fn how_to_state(is_trial: bool) -> Message {
+    match is_trial {
+        true => phrase!(
+            "if they have left the study, state that each export holds all of its patients",
+            "若他们已退出研究，请声明每次导出的是本研究的全部患者"
+        ),
+        false => phrase!(
+            "if they have left the study, run again with `--exports complete`; if it has only new \
+             records under unchanged patient numbers, state `--exports increments`",
+            "若他们已退出研究，请加上 `--exports complete` 重新运行；\
+             若只导出了新记录且患者编号未变，请声明 `--exports increments`"
+        ),
+    }
 }
 
 /// Tells the recipient how a later delivery relates to the earlier ones.

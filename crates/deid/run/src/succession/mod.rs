@@ -465,6 +465,11 @@ pub(crate) fn is_named(request: &Request<'_>) -> bool {
     request.study.id() != request.plan.head.name
 }
 
+/// Whether the run only prepares a delivery, as the desk's runs do. Its warnings name no commands.
+pub(crate) fn is_trial(request: &Request<'_>) -> bool {
+    request.study.record_place().is_some_and(|place| place.trial.is_some())
+}
+
 /// The driver and every task of a cluster hold all labels, so a larger study does not freeze them.
 const MOST_SHARDS_ON_CLUSTER: usize = 8;
 

@@ -11,7 +11,7 @@ use medveil_errors::Message;
 use medveil_table::Labelling;
 use medveil_table::register::{Register, Roll};
 
-use super::messages;
+use super::{is_trial, messages};
 use crate::request::Request;
 
 /// How a delivery changes the patients whom the recipient holds.
@@ -76,7 +76,8 @@ impl Turnover {
             turnover.kept = held.filtered(|patient| !gone.contains(&patient));
             let forgotten = before.memory.waiting.iter().copied().filter(is_missing).count();
             let counts = turnover.counts;
-            turnover.warnings.extend(messages::of_increment(counts, seems_increment, forgotten));
+            let advice = (!seems_increment).then(|| messages::how_to_state(is_trial(request)));
+            turnover.warnings.extend(messages::of_increment(counts, advice, forgotten));
         }
         Ok(turnover)
     }

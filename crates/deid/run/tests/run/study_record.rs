@@ -343,7 +343,8 @@ fn a_release_without_the_patient_key_says_so_and_changes_no_later_one() {
     hospital.release("a", &[patients("patients.csv")]);
     assert!(hospital.release("b", &[labs()]).contains("`mrn` identifies patients here"));
     assert!(!fs::read_to_string(hospital.path("b/report.json")).unwrap().contains("study-"));
-    assert!(!hospital.release("c", &[patients("patients.csv"), labs()]).is_empty());
+    let (files, options) = ([patients("patients.csv"), labs()], hospital.options());
+    assert!(!hospital.release_with("c", &files, Hospital::complete(options)).is_empty());
     assert_eq!(hospital.rows("c/patients.csv", &[0, 2]), hospital.rows("a/patients.csv", &[0, 2]));
 }
 

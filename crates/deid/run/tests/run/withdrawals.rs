@@ -207,11 +207,14 @@ fn a_rebuilt_record_lists_a_patient_who_withdraws_by_number_or_pseudonym() {
 }
 
 #[test]
-fn without_its_record_a_release_with_withdrawals_is_not_proven() {
+fn without_its_record_a_release_with_withdrawals_is_neither_proven_nor_continued() {
     let hospital = Hospital::new();
     hospital.send("a", &export(0..20), &["P73007"]).unwrap();
     hospital.send("b", &export(0..30), &["+P73007"]).unwrap();
     assert!(hospital.verifies("a"));
     hospital.forget();
     assert!(!hospital.verifies("a"));
+
+    let rebuilt = hospital.try_release("c", &export(0..20), plan(LIMITED), hospital.after("a"));
+    assert!(rebuilt.err().unwrap().to_string().contains("give all withdrawals again"));
 }

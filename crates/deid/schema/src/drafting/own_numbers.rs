@@ -47,8 +47,8 @@ impl OwnColumns {
                     own.name.extend(is_name.then_some(at));
                     None
                 }
-                Some(kind) if let Some(role) = NumberRole::of(kind) => Some(role),
                 _ if clinical.contains(&IdentityNumber) => Some(NumberRole::Identity),
+                Some(kind) if let Some(role) = NumberRole::of(kind) => Some(role),
                 Some(Kind::UniqueId) if column.key.is_some() && !is_own => Some(NumberRole::Visit),
                 kind => (kind.is_some() && is_own).then_some(NumberRole::Further),
             };

@@ -96,6 +96,9 @@ pub enum EnclaveCommand {
         study: StudyFolder,
         /// A file with one patient per line, under any of their numbers
         list: PathBuf,
+        /// Print as CSV whom each withdrawal has found. It names patients, so it must stay here
+        #[arg(long)]
+        show: bool,
     },
     /// End the study: delete its data for good, and write a certificate
     Destroy {

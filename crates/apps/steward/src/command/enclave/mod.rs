@@ -43,7 +43,9 @@ pub fn run(command: EnclaveCommand, console: &Console) -> Result<(), Failure> {
             write(&out, console, || Ok(study.open()?.results(run)?))
         }
         EnclaveCommand::Verify { folder, host } => verify(&folder, &host, console),
-        EnclaveCommand::Withdraw { study, list } => withdraw(&study.open()?, &list, console),
+        EnclaveCommand::Withdraw { study, list, show } => {
+            withdraw(&study.open()?, &list, show, console)
+        }
         EnclaveCommand::Destroy { study, out } => {
             write(&out, console, || Ok(study.open()?.destroy(console.language())?))
         }
@@ -121,12 +123,15 @@ fn verify(folder: &Path, host: &str, console: &Console) -> Result<(), Failure> {
     console.paragraph([verdict, facts.in_language(console.language())].concat(), 0)
 }
 
-fn withdraw(study: &Study, list: &Path, console: &Console) -> Result<(), Failure> {
+fn withdraw(study: &Study, list: &Path, shows: bool, console: &Console) -> Result<(), Failure> {
     let done = study.withdraw(&medveil_run::read_withdrawals(list)?)?;
     for finding in Finding::summarise(&done.findings) {
         note(console, &finding.into());
     }
     note(console, &words!("patients removed: {}", "已删除患者：{} 名", done.removed));
+    if shows {
+        super::deliveries::print_withdrawals(&done.findings, console)?;
+    }
     done.hold.map_or(Ok(()), |reason| Err(Failure::refusal(reason)))
 }
 

@@ -25,10 +25,12 @@ fn a_stored_hosted_study_runs_scripts_and_remembers_its_withdrawal() {
     release_script(&home, 3);
     assert_has_stored_output(&home, 3);
 
-    // The export still has the patient who withdrew. Each load has pseudonyms of its own.
+    // The export still has both patients who withdrew. Each load has pseudonyms of its own.
+    home.write("list.txt", "p00000008");
+    assert!(ok(&home, "enclave withdraw heart list.txt").stderr.contains("removed: 1"));
     ok(&home, "enclave load heart visits.csv --schema dictionary.toml");
     release_script(&home, 4);
-    assert!(output(&home, 4).starts_with("119 patients"));
+    assert!(output(&home, 4).starts_with("118 patients"));
 }
 
 fn stored_study() -> Home {
