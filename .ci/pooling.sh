@@ -33,7 +33,8 @@ fails_with() {
 # The short ways approve no other quotas, and record no forms for another hospital or issuer.
 fails_with 'other quotas' as east contract countersign north/pooled --approve-quota east=1000
 add=(dataset add data/east --label more --dir net/east --consents data/east-consents.csv)
-fails_with 'owns this folder' as north "${add[@]}"
+fails_with 'owns this folder' as north "${add[@]}" --issuer hospital
+fails_with 'who issues the patient numbers' as east "${add[@]}"
 fails_with "another system's numbers" as east "${add[@]}" --issuer laboratory
 
 # The cohort, the intervals and the regression are those of the unsplit population.

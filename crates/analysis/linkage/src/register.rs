@@ -255,5 +255,5 @@ pub(crate) fn value(column: Option<&Column>, row: usize) -> &str {
 /// the whole column.
 fn days(column: &Column, declared: Order) -> Vec<Option<Date>> {
     let order = DateFormat::infer(&column.labels, declared).order();
-    column.labels.iter().map(|text| identity::birth_day(text, order)).collect()
+    column.labels.iter().map(|text| medveil_persons::birth_day(text, order)).collect()
 }

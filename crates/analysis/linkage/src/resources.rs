@@ -1,8 +1,9 @@
 //! Extracts linkage keys from FHIR resources.
 
+use medveil_persons::{birth_day, resident_id};
 use serde_json::Value;
 
-use crate::identity::{Inputs, birth_day, inputs, resident_id};
+use crate::identity::{Inputs, inputs};
 
 /// The id and the inputs of each `Patient` in a resource or a Bundle. A record that is no JSON has
 /// none.

@@ -23,6 +23,8 @@ pub struct Side {
     pub issuer: Option<Issuer>,
     /// The issuers of its declared further columns.
     pub columns: BTreeMap<String, Issuer>,
+    /// Whether it is the hospital's first dataset, whose numbers `hospital` stands for.
+    pub is_first: bool,
     pub roster: Roster,
 }
 
@@ -37,6 +39,9 @@ pub struct Pair {
 #[derive(Default)]
 pub struct Comparison {
     pub pairs: Vec<Pair>,
+    /// The labels of the further datasets whose issuer neither the steward nor the records show.
+    /// A consent under one of their numbers may be a stranger's.
+    pub unstated: BTreeSet<String>,
     series: Series,
     /// For each dataset, the sets of clues that its patients have, each with its first patients.
     clues: BTreeMap<String, BTreeMap<BTreeSet<Clue>, Vec<String>>>,
@@ -79,7 +84,7 @@ impl Pair {
     /// The ids that must wait until the steward has vouched for the pair.
     pub fn unconfirmed(&self) -> BTreeSet<String> {
         match self.numbering {
-            Numbering::Same | Numbering::Presumed => BTreeSet::new(),
+            Numbering::Same | Numbering::Stated => BTreeSet::new(),
             Numbering::Unverified | Numbering::Contradicted => {
                 self.overlap.differing().chain(&self.overlap.unknown).cloned().collect()
             }
@@ -114,6 +119,17 @@ impl Comparison {
                 comparison.compare_columns(earlier, side, &is_vouched_for);
             }
         }
+
+        // Only a statement, or evidence, leads to the series of the hospital.
+        let first = sides.iter().filter(|side| side.is_first).map(Side::patients);
+        let hospital = first.chain([Source::Issuer(Issuer::default())]);
+        let hospital = Vec::from_iter(hospital.map(|source| comparison.series.find(source)));
+        for side in sides.iter().filter(|side| side.issuer.is_none()) {
+            if !hospital.contains(&comparison.series.find(side.patients())) {
+                comparison.unstated.insert(side.label.clone());
+            }
+        }
+
         for side in sides {
             let mut clues = BTreeMap::<_, Vec<String>>::new();
             for patient in &side.roster.patients {
@@ -169,7 +185,7 @@ impl Comparison {
         let others = side.roster.patients.values().flat_map(|found| &found.others);
         let ambiguous = others.filter(|other| other.trust == Trust::Ambiguous);
         overlap.unknown.extend(ambiguous.map(|other| other.id.clone()));
-        if overlap.len() > 0 && side.issuer.is_none() {
+        if overlap.count() > 0 && side.issuer.is_none() {
             let labels = [side.label.clone(), side.label.clone()];
             self.pairs.push(Pair { labels, numbering: Numbering::Unverified, overlap });
         }
@@ -187,14 +203,10 @@ impl Comparison {
                 overlap.add(id, own, theirs);
             }
         }
-        if overlap.len() == 0 {
+        if overlap.count() == 0 {
             return;
         }
-        // The dataset that does not say who its patients are is the one in doubt.
-        let is_stated = [one, other].map(|side| side.issuer.is_some());
-        let is_stated = is_stated.contains(&true)
-            && (is_stated[0] || one.names_patients())
-            && (is_stated[1] || other.names_patients());
+        let is_stated = one.is_stated_beside(other) && other.is_stated_beside(one);
         let pair =
             Pair { labels: one.with(other), numbering: overlap.numbering(is_stated), overlap };
         if pair.unconfirmed().is_empty() || is_vouched_for(&pair.labels) {
@@ -222,8 +234,8 @@ impl Comparison {
             }
         }
         for ((column, trust), overlap) in overlaps {
-            let pair =
-                Pair { labels: one.with(other), numbering: overlap.numbering(true), overlap };
+            let numbering = overlap.numbering(other.issuer.is_some() || other.is_first);
+            let pair = Pair { labels: one.with(other), numbering, overlap };
             if pair.unconfirmed().is_empty() || is_vouched_for(&pair.labels) {
                 self.series.join(one.column(column), other.patients());
             }
@@ -279,6 +291,12 @@ impl Side {
 
     fn column(&self, name: &str) -> Source {
         Source::Column(self.label.clone(), name.to_owned())
+    }
+
+    /// Whether its issuer is known. The first dataset's is the hospital, unless the `other` looks
+    /// more like the hospital's registration, because only that says who its patients are.
+    fn is_stated_beside(&self, other: &Self) -> bool {
+        self.issuer.is_some() || self.is_first && (self.names_patients() || !other.names_patients())
     }
 
     fn names_patients(&self) -> bool {

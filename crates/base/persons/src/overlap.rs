@@ -18,8 +18,6 @@ pub struct Overlap {
     same_sex: [usize; 2],
     /// Those whom the first has as men and as women, and the second does not.
     other_sex: [usize; 2],
-    /// Whether an id is more than a short count, which two systems would share by chance.
-    is_distinctive: bool,
 }
 
 /// What the shared ids of two datasets show.
@@ -28,8 +26,8 @@ pub struct Overlap {
 pub enum Numbering {
     /// Most records agree.
     Same,
-    /// Nothing can be compared, but the steward or the form of the ids vouches for them.
-    Presumed,
+    /// Nothing can be compared, but the steward has given both one issuer.
+    Stated,
     /// Nothing can be compared, and the ids may coincide by chance.
     Unverified,
     /// Most records disagree.
@@ -39,9 +37,6 @@ pub enum Numbering {
 impl Overlap {
     /// Adds the records under one `id`.
     pub fn add(&mut self, id: &str, one: &Demographics, other: &Demographics) {
-        self.is_distinctive |= id.len() >= LONG_NUMBER
-            || id.starts_with('0')
-            || !id.bytes().all(|byte| byte.is_ascii_digit());
         match one.compare(other) {
             Likeness::Same => self.same += 1,
             Likeness::Partly => self.partly.push(id.to_owned()),
@@ -57,7 +52,7 @@ impl Overlap {
         }
     }
 
-    pub fn len(&self) -> usize {
+    pub fn count(&self) -> usize {
         self.same + self.partly.len() + self.strangers.len() + self.unknown.len()
     }
 
@@ -74,8 +69,8 @@ impl Overlap {
             Numbering::Contradicted
         } else if self.same_sex.iter().all(|count| *count >= FEW) && 10 * other_sex < same_sex {
             Numbering::Same
-        } else if is_stated || self.is_distinctive {
-            Numbering::Presumed
+        } else if is_stated {
+            Numbering::Stated
         } else {
             Numbering::Unverified
         }
@@ -98,5 +93,4 @@ impl Overlap {
     }
 }
 
-const LONG_NUMBER: usize = 8;
 const FEW: usize = 4;

@@ -21,7 +21,7 @@ use crate::files::private_file;
 use crate::interrupt::Never;
 use crate::ledger::{Ledger, latest};
 use crate::membership::is_member;
-use crate::persons::{Issuer, numbers_of};
+use crate::persons::{Issuer, StoredIssuer as _, numbers_of};
 use crate::preview::{ReadOnly, visit_patients};
 use crate::register::{Defaults, Fields, Recorder, RegisterError, Row, View, patient_with_handle};
 use crate::settings::Settings;

@@ -56,7 +56,7 @@
 //! | `amendments` | what the check of a whole dataset adds to those models for one release |
 //! | `layout`, `records` | the schema of a version; the records of a file of any format |
 //! | [`patients`] | the handles of patients on the ledger |
-//! | `persons` | the issuers of record numbers, and the numbers that belong to one person |
+//! | `persons` | the stored patient index, and the issuers of record numbers |
 //! | `grant`, `release`, `progress` | a granted request; the steps of its release; the steps done |
 //! | `project` | when a delivery is due, what it changes and keeps removed; repeated requests |
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |

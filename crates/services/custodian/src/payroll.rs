@@ -24,7 +24,7 @@ use crate::error::CustodianError;
 use crate::files::private_file;
 use crate::interrupt::{Interrupt, Point};
 use crate::ledger::{Ledger, LedgerError, Reader, latest};
-use crate::persons::{Issuer, numbers_of};
+use crate::persons::{Issuer, StoredIssuer as _, numbers_of};
 use crate::retry;
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;

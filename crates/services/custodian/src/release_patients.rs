@@ -9,7 +9,7 @@ use rusqlite::{Connection, OpenFlags};
 
 use crate::files::private_file;
 use crate::membership::members;
-use crate::persons::{Issuer, numbers_of};
+use crate::persons::{Issuer, StoredIssuer as _, numbers_of};
 use crate::store::StoreError;
 
 /// The hospital ids of the patients selected for a version of a release, each with its handle if it

@@ -116,7 +116,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("hashes=international", "国际算法（SHA-256）"),
             ("hashes=national", "国密算法（SM3）"),
             ("dry_run", "只检查数据源，不添加"),
-            ("issuer", "患者列中编号的编号机构：`hospital`（本院），或为其他系统起的名称"),
+            (
+                "issuer",
+                "患者编号的编号机构：`hospital`（本院），或其他系统的名称。第二个数据集起必填",
+            ),
             ("numbers", "另一列患者编号，如 person_source_value=hospital；可重复"),
         ],
     ),
@@ -133,7 +136,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("label", "数据集的标签"),
             ("dir", "运行中节点的文件夹"),
             ("dry_run", "只显示效果，不作更改"),
-            ("issuer", "患者列中编号的编号机构：`hospital`（本院），或为其他系统起的名称"),
+            (
+                "issuer",
+                "患者编号的编号机构：`hospital`（本院），或其他系统的名称。第二个数据集起必填",
+            ),
             ("numbers", "另一列患者编号，如 person_source_value=hospital；可重复"),
         ],
     ),

@@ -220,7 +220,11 @@ fn a_source_that_cannot_be_released_is_refused_at_once() {
     assert!(!net.home.path("a/datasets.d").exists());
     assert_eq!(net.ok(add)["contents"]["patients"], 40);
     net.refused(add, "has this dataset already");
-    net.ok("dataset add extract/patients.csv --label people --patient Id --dir a");
+
+    let add = "dataset add extract/patients.csv --label people --patient Id --dir a";
+    net.refused(add, "`--issuer hospital`");
+    net.refused(&format!("{add} --dry-run"), "`--issuer people`");
+    net.ok(&format!("{add} --issuer hospital"));
     assert_eq!(net.ok("dataset list @a")["items"].as_array().unwrap().len(), 2);
 }
 

@@ -108,7 +108,8 @@ narrow() {
 
 # Starts the node with January's exports as its datasets.
 offer_data() {
-  local label
+  local label issuer=()
+  [[ $("$program" dataset add --help) != *--issuer* ]] || issuer=(--issuer hospital)
   mkdir -p february "$hospital/plans"
   for label in records wards; do
     mv "$label/january" "$hospital/$label"
@@ -117,7 +118,8 @@ offer_data() {
   if ((newest >= 3)); then
     start
     for label in records wards; do
-      as hospital-1 dataset add "$hospital/$label" --label "$label" --dir "$hospital"
+      as hospital-1 dataset add "$hospital/$label" --label "$label" --dir "$hospital" \
+        "${issuer[@]}"
     done
   else
     list_datasets

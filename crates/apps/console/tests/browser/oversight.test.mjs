@@ -56,7 +56,8 @@ const application = (label) => `request submit hospital-5/${label} --title ${lab
 
 /** An approved application for a dataset of its own. @param {string} label @param {number} risk */
 function approved(label, risk) {
-  ok(`dataset add hospital-5/patients/visits.csv --label ${label} --dir hospital-5`);
+  ok(`dataset add hospital-5/patients/visits.csv --label ${label} --dir hospital-5
+    --issuer hospital`);
   publish(label, label, risk);
   ok(`request vote ${ok(application(label), RESEARCHER).request} --approve`);
 }

@@ -132,6 +132,9 @@ task(14, "a workbook is published without an address or a key", async ({ actAs, 
   await u.fill(["Title", "标题"], title);
   assert.doesNotMatch(await u.text(), /require a confirmed|要求源数据字典/);
   await u.click(["Publish", "登记"]);
+  await u.see(["say who issues the patient numbers", "患者编号由谁编制"]);
+  await u.fill(["Issuer of the patient numbers", "患者编号的编号机构"], "discharges");
+  await u.click(["Publish", "登记"]);
   await u.see(["Choose data classes", "选择数据类别"]);
   await u.select(["Class of these columns", "以上各列的类别"], ["encounters", "就诊"]);
   await u.click(["Publish", "登记"]);

@@ -134,6 +134,7 @@ fn form(
                 (input("from", look.say("First year", "起始年份"), year, ""))
                 (input("to", look.say("Last year", "截止年份"), year, ""))
             }
+            (issuer_field(look, typed))
             details .more {
                 summary { (look.say("More options", "更多选项")) }
                 (input("translation", look.say("Chinese title", "英文标题"), None, ""))
@@ -144,6 +145,24 @@ fn form(
             }
             p { button { (look.say("Publish", "登记")) } }
         }
+    }
+}
+
+/// It has no default, since a wrong one would release people on strangers' consents.
+fn issuer_field(look: &Look, typed: &Fields) -> Markup {
+    html! {
+        label .field {
+            (look.say("Issuer of the patient numbers", "患者编号的编号机构"))
+            input name="issuer" value=(typed.get("issuer")) pattern=r"[a-z0-9\-]{1,32}"
+                list="issuers" spellcheck="false" aria-describedby="issuer-help";
+        }
+        datalist id="issuers" { option value="hospital" {} }
+        p .note id="issuer-help" { (look.say(
+            "Needed from the second dataset on. Enter \"hospital\" for the hospital's own numbers. \
+             If this system counts its patients by itself, give it a name, such as \"checkups\".",
+            "第二个数据集起必填。使用本院编号的，请填“hospital”；\
+             该系统自行为患者编号的，请为其命名，如“checkups”。"
+        )) }
     }
 }
 
@@ -251,6 +270,8 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
     let (options, tools) = (&visitor.desk.0.options, Arc::clone(&visitor.desk.0.tools));
     let mut arguments = words(&["dataset", "add", "--json", "--lang", visitor.say("en", "zh")]);
     arguments.extend(description(visitor, fields));
+    let issuer = fields.find("issuer").filter(|issuer| !issuer.is_empty());
+    arguments.extend(issuer.map(|issuer| option("issuer", issuer)));
     arguments.push(option("dir", &node));
     arguments.extend(options.node.iter().map(|node| option("node", node)));
     arguments.extend(options.account.iter().map(|key| option("account", key)));

@@ -69,7 +69,7 @@ const USUAL_OPTIONS: &[(&str, &str)] = &[
     ),
     ("verify", "raw key genesis"),
     ("anonymize", "hierarchies quasi-identifiers sensitive model suppression local out overwrite"),
-    ("dataset add", "label dir schema mapping plan title description dry-run node account"),
+    ("dataset add", "label dir issuer schema mapping plan title description dry-run node account"),
     (
         "contract publish",
         "label template dataset plan need require-confirmed answers consent min-cohort access \

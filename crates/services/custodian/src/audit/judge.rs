@@ -42,7 +42,7 @@ use crate::linkage::study_of;
 use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedRow, Openings, digest};
-use crate::persons::Issuer;
+use crate::persons::{Issuer, StoredIssuer as _};
 use crate::plans::{
     by_record, looks_at_table, may_suppress, named_by, omits_entries, suppression_limit,
 };

@@ -46,7 +46,7 @@ use crate::models::Models;
 use crate::openings::{
     Attachments, Fate, OpenedLinks, OpenedParent, OpenedRecord, OpenedRow, Openings, digest,
 };
-use crate::persons::Issuer;
+use crate::persons::{Issuer, StoredIssuer as _};
 use crate::plans::by_record;
 use crate::project::continuation::earlier_figures;
 use crate::proven_consents::{ProvenConsents, height_before};

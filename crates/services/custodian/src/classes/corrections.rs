@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 
 use crate::confirmed_schema::ConfirmedSchema;
 use crate::layout::{Layout, SchemaFile};
-use crate::persons::{Declaration, Issuer};
+use crate::persons::{Declaration, Issuer, StoredIssuer as _};
 use crate::reason::Reason;
 
 /// Classes by column, resource type or segment. `*` stands for the file itself.

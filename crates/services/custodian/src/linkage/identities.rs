@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::kind::Kind;
-use medveil_linkage::identity::{Inputs, birth_day, inputs};
+use medveil_linkage::identity::{Inputs, inputs};
 use medveil_linkage::{Patient, patients_of_resource};
+use medveil_persons::birth_day;
 use medveil_run::formats::Structure;
 
 use crate::layout::{Layout, SchemaFile};

@@ -2,12 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use medveil_deid_core::cell::{identity, is_missing, same_header};
+use medveil_deid_core::cell::same_header;
 use medveil_deid_core::kind::Kind;
 use medveil_hl7::{Place, Reading};
-use medveil_identifiers::code::resident_id::Sex;
-use medveil_ledger::Digest;
-use medveil_linkage::identity::{birth_day, plain_name, resident_id};
+use medveil_persons::{Demographics, Issuer, Roster, Trust, resident_id};
 use medveil_run::Format;
 use medveil_schema::Table;
 use medveil_schema::clinical::ClinicalRole::{
@@ -17,59 +15,13 @@ use medveil_schema::variables::{AgeReading, Shape};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::issuer::{Declaration, Issuer};
-use super::roster::{Roster, SeenColumns};
+use super::declaration::Declaration;
 use crate::layout::SchemaFile;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::records::Records;
 use crate::source::Dataset;
 use crate::{completion, placed};
-
-/// Hashes of what the records under one number say. The first name and birth date count.
-#[derive(Default)]
-pub(super) struct Demographics {
-    /// Each identity number, with whether it is a valid resident number. Two other numbers may
-    /// differ by a typing error, or be of different kinds.
-    pub(super) identities: Vec<(i64, bool)>,
-    pub(super) name: Option<i64>,
-    pub(super) birth: Option<i64>,
-    pub(super) sex: Option<Sex>,
-    pub(super) others: Vec<OtherNumber>,
-}
-
-/// A further number of a patient, from a column beside the patient column.
-#[derive(PartialEq, Eq)]
-pub(super) struct OtherNumber {
-    pub(super) id: String,
-    pub(super) column: String,
-    pub(super) trust: Trust,
-}
-
-/// What a further number may be used for. The index stores these values.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Trust {
-    /// A standard says that it is the patient's. It carries refusals.
-    Standard = 0,
-    /// The steward has named its issuer. It carries consents too.
-    Declared = 1,
-    /// It is also the id of another patient of the dataset, and carries nothing.
-    Ambiguous = 2,
-}
-
-/// How the records of two datasets under one id compare.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Likeness {
-    /// They share an identity number, or all facts that both have agree.
-    Same,
-    /// Some facts agree, and others do not.
-    Partly,
-    /// All the facts that both have differ.
-    Strangers {
-        facts: usize,
-    },
-    Unknown,
-}
 
 pub(super) type ByNumber<'a> = BTreeMap<&'a str, Demographics>;
 
@@ -84,8 +36,8 @@ pub(super) fn read<'a>(
     for (file, (records, schema)) in dataset.files.iter().zip(&dataset.schema).enumerate() {
         let patient = |record| patients.get(file, record);
         let add = match records.layout.format() {
-            Format::FhirJson | Format::FhirNdjson => Demographics::add_fhir,
-            Format::Hl7 => Demographics::add_message,
+            Format::FhirJson | Format::FhirNdjson => add_fhir,
+            Format::Hl7 => add_message,
             Format::Dicom | Format::Text => continue,
             Format::Csv | Format::Parquet => {
                 let table = entries(schema);
@@ -107,7 +59,7 @@ pub(super) fn read<'a>(
             }
         })?;
     }
-    Roster::new(found, declaration).with_columns(seen, declaration)
+    seen.roster(found, declaration)
 }
 
 /// A table's entries. One that is not described keeps any kind that a registered model gave it.
@@ -119,125 +71,44 @@ fn entries(file: &SchemaFile) -> Table {
     table
 }
 
-impl Demographics {
-    pub(super) fn compare(&self, other: &Self) -> Likeness {
-        if self.identities.iter().any(|own| other.identities.contains(own)) {
-            return Likeness::Same;
-        }
-        let is_resident = |records: &Self| records.identities.iter().any(|(_, is_valid)| *is_valid);
-        let compared = [
-            self.name.zip(other.name).map(|(own, theirs)| own == theirs),
-            self.birth.zip(other.birth).map(|(own, theirs)| own == theirs),
-            (is_resident(self) && is_resident(other)).then_some(false),
-        ];
-        let facts = compared.iter().filter(|is_equal| **is_equal == Some(false)).count();
-        match (compared.contains(&Some(true)), facts) {
-            (true, 0) => Likeness::Same,
-            (true, _) => Likeness::Partly,
-            (false, 0) => Likeness::Unknown,
-            (false, _) => Likeness::Strangers { facts },
-        }
+pub(super) fn add_message(known: &mut Demographics, record: &[u8]) {
+    let Ok(message) = Reading::open(record, None) else { return };
+    let pid = |field, component| {
+        message.values(&Place { segment: *b"PID", field, component, subcomponent: 1 })
+    };
+    let listed = [2, 3, 4].into_iter().flat_map(|field| pid(field, 1));
+    for number in listed.filter(|number| resident_id(number).is_some()).chain(pid(19, 1)) {
+        known.add_identity(&number);
     }
+    let first = |field, component| pid(field, component).into_iter().next().unwrap_or_default();
+    known.add_name(&format!("{} {}", first(5, 1), first(5, 2)));
+    known.add_birth(first(7, 1).get(..8).unwrap_or_default());
+    known.add_sex(&first(8, 1));
+}
 
-    /// Whether a column has further numbers in both, and none of them is the same.
-    pub(super) fn contradicts(&self, other: &Self) -> bool {
-        let shares_column =
-            |own: &OtherNumber| other.others.iter().any(|it| it.column == own.column);
-        // The steward may have given the column another issuer.
-        let number = |id: &'_ str| id.rsplit(':').next().map(str::to_owned);
-        let is_kept =
-            |own: &OtherNumber| other.others.iter().any(|it| number(&it.id) == number(&own.id));
-        self.others.iter().any(shares_column) && !self.others.iter().any(is_kept)
-    }
+fn add_fhir(known: &mut Demographics, record: &[u8]) {
+    fhir_patients(record).iter().for_each(|patient| add_patient(known, patient));
+}
 
-    fn add_sex(&mut self, text: &str) {
-        // Other digits than OMOP's mean nothing without their list.
-        self.sex = self.sex.or_else(|| match text.trim().to_lowercase().as_str() {
-            "m" | "male" | "男" | "男性" | "8507" => Some(Sex::Male),
-            "f" | "female" | "女" | "女性" | "8532" => Some(Sex::Female),
-            _ => None,
-        });
-    }
-
-    fn add_number(&mut self, column: &NumberColumn<'_>, text: &str) {
-        let number = identity(text);
-        if number.is_empty() || is_missing(&number) || self.others.len() >= MAX_IDENTITIES {
-            return;
-        }
-        let id = column.issuer.id(&number);
-        if self.others.iter().all(|known| known.id != id) {
-            let (id, trust) = (id.into_owned(), column.trust);
-            self.others.push(OtherNumber { id, column: column.declared_name.to_owned(), trust });
-        }
-    }
-
-    pub(super) fn add_identity(&mut self, text: &str) {
-        let found = match resident_id(text) {
-            Some(id) => Some((hash(&id.to_eighteen()), true)),
-            None => other_identity(text).map(|id| (hash(id.as_bytes()), false)),
-        };
-        if let Some(found) = found.filter(|found| !self.identities.contains(found))
-            && self.identities.len() < MAX_IDENTITIES
+pub(super) fn add_patient(known: &mut Demographics, resource: &Resource) {
+    for identifier in items(&resource.identifier) {
+        let number = text(&identifier["value"]);
+        let code = text(&identifier["type"]["coding"][0]["code"]);
+        if resident_id(number).is_some()
+            || ["NI", "PPN", "SS"].contains(&code)
+            || code.starts_with("NN")
+            || text(&identifier["system"]).ends_with("/us-ssn")
         {
-            self.identities.push(found);
+            known.add_identity(number);
         }
     }
-
-    fn add_name(&mut self, text: &str) {
-        self.name = self.name.or_else(|| {
-            // Clerks number namesakes to tell them apart.
-            let mut name = plain_name(text)?;
-            name.extend(text.chars().filter(char::is_ascii_digit));
-            Some(hash(name.as_bytes()))
-        });
-    }
-
-    fn add_birth(&mut self, text: &str) {
-        self.birth = self.birth.or_else(|| {
-            let day = birth_day(text, None).filter(|day| day.year() > 1900)?;
-            Some(hash(day.to_iso().as_bytes()))
-        });
-    }
-
-    pub(super) fn add_message(&mut self, record: &[u8]) {
-        let Ok(message) = Reading::open(record, None) else { return };
-        let pid = |field, component| {
-            message.values(&Place { segment: *b"PID", field, component, subcomponent: 1 })
-        };
-        let listed = [2, 3, 4].into_iter().flat_map(|field| pid(field, 1));
-        for number in listed.filter(|number| resident_id(number).is_some()).chain(pid(19, 1)) {
-            self.add_identity(&number);
-        }
-        let first = |field, component| pid(field, component).into_iter().next().unwrap_or_default();
-        self.add_name(&format!("{} {}", first(5, 1), first(5, 2)));
-        self.add_birth(first(7, 1).get(..8).unwrap_or_default());
-        self.add_sex(&first(8, 1));
-    }
-
-    fn add_fhir(&mut self, record: &[u8]) {
-        fhir_patients(record).iter().for_each(|patient| self.add_patient(patient));
-    }
-
-    pub(super) fn add_patient(&mut self, resource: &Resource) {
-        for identifier in items(&resource.identifier) {
-            let number = text(&identifier["value"]);
-            let code = text(&identifier["type"]["coding"][0]["code"]);
-            if resident_id(number).is_some()
-                || ["NI", "PPN", "SS"].contains(&code)
-                || code.starts_with("NN")
-                || text(&identifier["system"]).ends_with("/us-ssn")
-            {
-                self.add_identity(number);
-            }
-        }
-        let official = items(&resource.name).find(|name| name["use"] == "official");
-        let name = official.unwrap_or(&resource.name[0]);
-        let parts = [&name["family"]].into_iter().chain(items(&name["given"]));
-        self.add_name(text(&name["text"]));
-        self.add_name(&Vec::from_iter(parts.map(text)).join(" "));
-        self.add_birth(text(&resource.birth_date));
-        self.add_sex(text(&resource.gender));
-    }
+    let official = items(&resource.name).find(|name| name["use"] == "official");
+    let name = official.unwrap_or(&resource.name[0]);
+    let parts = [&name["family"]].into_iter().chain(items(&name["given"]));
+    known.add_name(text(&name["text"]));
+    known.add_name(&Vec::from_iter(parts.map(text)).join(" "));
+    known.add_birth(text(&resource.birth_date));
+    known.add_sex(text(&resource.gender));
 }
 
 /// The Patient resources in a record.
@@ -365,7 +236,7 @@ impl<'a> Columns<'a> {
         known.add_name(&Vec::from_iter(self.name.iter().map(|column| cell(column))).join(" "));
         known.add_birth(self.birth.map(&cell).unwrap_or_default());
         known.add_sex(self.sex.map(&cell).unwrap_or_default());
-        self.numbers.iter().for_each(|column| known.add_number(column, cell(column.name)));
+        self.numbers.iter().for_each(|column| column.add(cell(column.name), known));
     }
 
     /// Like [`Columns::read`], where some of these are no columns of the file.
@@ -413,7 +284,7 @@ impl<'a> Columns<'a> {
         }
         for column in &self.numbers {
             each(column.name, &mut |number, cell| {
-                found.entry(number).or_default().add_number(column, cell);
+                column.add(cell, found.entry(number).or_default());
             })?;
         }
         let mut names = BTreeMap::<&str, Vec<String>>::new();
@@ -443,22 +314,37 @@ impl<'a> NumberColumn<'a> {
         };
         Some(Self { name, declared_name, issuer, trust })
     }
+
+    fn add(&self, cell: &str, known: &mut Demographics) {
+        known.add_number((self.declared_name, self.issuer, self.trust), cell);
+    }
 }
 
-/// A number without separators; `None` if it is masked, rounded by a spreadsheet, or a filler.
-fn other_identity(text: &str) -> Option<String> {
-    let number = identity(text).replace([' ', '-', '.', '/', '(', ')'], "").to_uppercase();
-    let digits = Vec::from_iter(number.bytes().filter(u8::is_ascii_digit));
-    let is_whole = number.bytes().all(|byte| byte.is_ascii_alphanumeric())
-        && !number.contains("XXX")
-        && !(number.len() > 15 && number.ends_with("000"));
-    let is_filler = digits.len() < 6 || digits.iter().all(|digit| *digit == digits[0]);
-    (is_whole && !is_filler).then_some(number)
+/// The columns of further numbers that the tables of a dataset have.
+#[derive(Default)]
+pub(super) struct SeenColumns {
+    /// By their names in the declaration.
+    declared: Vec<String>,
+    candidates: Vec<String>,
 }
 
-fn hash(bytes: &[u8]) -> i64 {
-    let digest = Digest::of("medveil/patient-index/1", &[bytes]);
-    i64::from_be_bytes(std::array::from_fn(|at| digest.0[at]))
+impl SeenColumns {
+    /// The roster of these patients. It refuses a declaration that names a column of no table.
+    pub(super) fn roster(
+        self,
+        patients: ByNumber<'_>,
+        declaration: &Declaration,
+    ) -> Result<Roster, Reason> {
+        if let Some(name) = declaration.columns.keys().find(|it| !self.declared.contains(it)) {
+            let fault = format!("no table of patients has the declared column `{name}`");
+            return Err(Reason::Source { fault });
+        }
+        let mut roster = Roster::new(patients, declaration.issuer);
+        roster.candidates = self.candidates;
+        roster.candidates.sort();
+        roster.candidates.dedup();
+        Ok(roster)
+    }
 }
 
 fn items(value: &Value) -> impl Iterator<Item = &Value> {
@@ -469,26 +355,5 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// Bounds the work on a record number that stands for many people, such as that of walk-ins.
-const MAX_IDENTITIES: usize = 16;
 /// The index stores any column of source numbers under OMOP's name for it.
 const SOURCE_VALUE: &str = "person_source_value";
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn identities(cells: &[&str]) -> usize {
-        let mut found = Demographics::default();
-        cells.iter().for_each(|cell| found.add_identity(cell));
-        found.identities.len()
-    }
-
-    #[test]
-    fn spellings_of_an_identity_number_are_equal_and_damaged_ones_identify_nobody() {
-        assert_eq!(identities(&["11010519491231002X", "110105491231002"]), 1);
-        assert_eq!(identities(&["078-05-1120", "078051120"]), 1);
-        let damaged = ["110105********002X", "1.10105E+17", "110105194912310000", "XXX-XX-1120"];
-        assert_eq!((identities(&damaged), identities(&["", "不详", "999-99-9999"])), (0, 0));
-    }
-}

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, HashSet};
 
 use medveil_identifiers::code::resident_id::Sex;
 use medveil_ledger::Slug;
+use medveil_persons::{
+    Demographics, Directory, Entry, Link, MAX_COMPARED, OtherNumber, Person, Roster, Trust,
+};
 use rusqlite::{Params, params, params_from_iter};
 
-use super::demographics::{Demographics, OtherNumber, Trust};
-use super::links::Link;
-use super::roster::Roster;
+use super::links::LinkedNumbers;
 use crate::store::{Store, StoreError, integer, number};
 
 /// These tables are added to older files, whose readers ignore them.
@@ -36,9 +37,6 @@ pub(crate) const TABLES: &str = "
     ) WITHOUT ROWID;
 ";
 
-/// Bounds the comparisons for a value that very many records have.
-const MAX_COMPARED: usize = 256;
-
 /// Under the bare label, the index of a dataset's mapped tables would replace that of their source.
 const OF_SOURCE: &str = "/source";
 
@@ -47,20 +45,22 @@ pub(super) fn source_label(label: Slug) -> String {
     format!("{label}{OF_SOURCE}")
 }
 
-/// A row of `person`.
-pub(super) struct Entry {
-    pub(super) number: String,
-    pub(super) identity: Option<i64>,
-    pub(super) is_well_formed: bool,
-    pub(super) name: Option<i64>,
-    pub(super) birth: Option<i64>,
-}
-
 impl Store {
+    /// The person who has these numbers.
+    pub(crate) fn person(
+        &self,
+        numbers: impl IntoIterator<Item = String>,
+    ) -> Result<Person, StoreError> {
+        Person::find(self, numbers)
+    }
+
     /// Notes a steward's decision that two numbers belong to one person.
     pub(crate) fn merge_records(&self, one: &str, other: &str) -> Result<(), StoreError> {
         self.end_split(one, other)?;
-        self.add_link(&Link { numbers: [one.to_owned(), other.to_owned()], is_merge: true })
+        self.add_link(&LinkedNumbers {
+            numbers: [one.to_owned(), other.to_owned()],
+            is_merge: true,
+        })
     }
 
     /// Whether an indexed version has had records under a number.
@@ -90,17 +90,6 @@ impl Store {
                           AND (min(name) < max(name) OR min(birth) < max(birth))
                    )";
         Ok(self.db.query_row(sql, [], |row| number(row, 0))?)
-    }
-
-    /// What each dataset says about the patient with an id, by label.
-    pub(super) fn demographics(
-        &self,
-        id: &str,
-    ) -> Result<BTreeMap<String, Demographics>, StoreError> {
-        let rosters = self.select_rosters(Some(id))?.into_iter();
-        let own =
-            rosters.filter_map(|(label, mut roster)| Some((label, roster.patients.remove(id)?)));
-        Ok(own.collect())
     }
 
     /// All patients whom each dataset has had, by label.
@@ -159,37 +148,14 @@ impl Store {
         Ok(())
     }
 
-    pub(super) fn entries(&self, number: &str) -> Result<Vec<Entry>, StoreError> {
-        self.select_entries("number = ?1", [number])
-    }
-
-    pub(super) fn with_same_identity(&self, entry: &Entry) -> Result<Vec<Entry>, StoreError> {
-        self.select_entries("identity = ?1", [entry.identity])
-    }
-
-    pub(super) fn with_same_name_and_birth(&self, entry: &Entry) -> Result<Vec<Entry>, StoreError> {
-        self.select_entries("name = ?1 AND birth = ?2", [entry.name, entry.birth])
-    }
-
-    /// The identifiers that are linked to a number, each with [`Link::is_merge`].
-    pub(super) fn linked_numbers(&self, number: &str) -> Result<Vec<(String, bool)>, StoreError> {
-        let mut query =
-            self.db.prepare_cached("SELECT other, is_merge FROM person_link WHERE number = ?1")?;
-        let rows = query.query_map([number], |row| Ok((row.get(0)?, row.get(1)?)))?;
-        Ok(rows.collect::<Result<_, _>>()?)
-    }
-
     /// Replaces what a dataset says about these patients, so that a correction ends a false match.
     pub(super) fn set_roster(&self, label: &str, roster: &Roster) -> Result<(), StoreError> {
         let mut delete = self.db.prepare("DELETE FROM person WHERE number = ?1 AND label = ?2")?;
         let mut insert = self.db.prepare("INSERT INTO person VALUES (?1, ?2, ?3, ?4, ?5, ?6)")?;
         self.write_in_slices(&roster.patients, |(number, found)| {
             delete.execute(params![number, label])?;
-            let (name, birth) = (found.name, found.birth);
-            let known = found.identities.iter().map(|&(id, is_valid)| (Some(id), is_valid));
-            let unknown = found.identities.is_empty().then_some((None, false));
-            for (id, is_well_formed) in known.chain(unknown) {
-                insert.execute(params![number, label, id, is_well_formed, name, birth])?;
+            for Entry { identity, is_well_formed, name, birth, .. } in found.entries(number) {
+                insert.execute(params![number, label, identity, is_well_formed, name, birth])?;
             }
             self.set_further_facts(label, number, found)
         })
@@ -223,7 +189,7 @@ impl Store {
         Ok(())
     }
 
-    pub(super) fn add_links(&self, links: &[Link]) -> Result<(), StoreError> {
+    pub(super) fn add_links(&self, links: &[LinkedNumbers]) -> Result<(), StoreError> {
         self.write_in_slices(links, |link| self.add_link(link))
     }
 
@@ -252,7 +218,8 @@ impl Store {
         Ok(())
     }
 
-    fn add_link(&self, Link { numbers: [one, other], is_merge }: &Link) -> Result<(), StoreError> {
+    fn add_link(&self, link: &LinkedNumbers) -> Result<(), StoreError> {
+        let LinkedNumbers { numbers: [one, other], is_merge } = link;
         let mut insert = self.db.prepare_cached(
             "INSERT INTO person_link VALUES (?1, ?2, ?3), (?2, ?1, ?3)
              ON CONFLICT DO UPDATE SET is_merge = 1 WHERE ?3",
@@ -276,5 +243,47 @@ impl Store {
             })
         })?;
         Ok(rows.collect::<Result<_, _>>()?)
+    }
+}
+
+impl Directory for Store {
+    type Error = StoreError;
+
+    fn demographics(&self, id: &str) -> Result<BTreeMap<String, Demographics>, StoreError> {
+        let rosters = self.select_rosters(Some(id))?.into_iter();
+        let own =
+            rosters.filter_map(|(label, mut roster)| Some((label, roster.patients.remove(id)?)));
+        Ok(own.collect())
+    }
+
+    fn entries(&self, number: &str) -> Result<Vec<Entry>, StoreError> {
+        self.select_entries("number = ?1", [number])
+    }
+
+    fn with_identity(&self, identity: i64) -> Result<Vec<Entry>, StoreError> {
+        self.select_entries("identity = ?1", [identity])
+    }
+
+    fn with_name_and_birth(&self, name: i64, birth: i64) -> Result<Vec<Entry>, StoreError> {
+        self.select_entries("name = ?1 AND birth = ?2", [name, birth])
+    }
+
+    fn links(&self, number: &str) -> Result<Vec<(String, Link)>, StoreError> {
+        let in_columns = self.column_links(number)?.into_iter().map(|other| (other, Link::Column));
+        let renamed = self.renamed(number)?.into_iter().map(|other| (other, Link::Doubtful));
+        let mut links = Vec::from_iter(in_columns.chain(renamed));
+
+        let sql = "SELECT other, is_merge FROM person_link WHERE number = ?1";
+        let mut query = self.db.prepare_cached(sql)?;
+        let mut rows = query.query([number])?;
+        while let Some(row) = rows.next()? {
+            let link = if row.get(1)? { Link::Merge } else { Link::Identifier };
+            links.push((row.get(0)?, link));
+        }
+        Ok(links)
+    }
+
+    fn split_from(&self, number: &str) -> Result<Vec<String>, StoreError> {
+        Store::split_from(self, number)
     }
 }

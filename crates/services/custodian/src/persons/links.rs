@@ -5,16 +5,15 @@ use std::fs::File;
 use std::io;
 
 use medveil_deid_core::identity::Linker;
+use medveil_persons::{Issuer, Roster};
 use medveil_run::{Format, Source};
 use medveil_table::Job;
 
-use super::issuer::Issuer;
-use super::roster::Roster;
 use crate::reason::Reason;
 use crate::records::images::MAX_IMAGE;
 
 /// Two identifiers of one patient.
-pub(super) struct Link {
+pub(super) struct LinkedNumbers {
     pub(super) numbers: [String; 2],
     /// Whether it ties a record to its patient. Otherwise it adds an identifier without records,
     /// which may equal a stranger's number in another dataset.
@@ -30,7 +29,7 @@ pub(super) fn read(
     sources: &[Source],
     (roster, issuer): (&Roster, Issuer),
     job: &Job<'_>,
-) -> Result<Vec<Link>, Reason> {
+) -> Result<Vec<LinkedNumbers>, Reason> {
     let filed: BTreeSet<&str> = roster.patients.keys().filter_map(|id| issuer.number(id)).collect();
     let id = |number: &str| -> String {
         if filed.contains(number) { issuer.id(number).into() } else { number.to_owned() }
@@ -45,7 +44,7 @@ pub(super) fn read(
     for patient in filed.iter().map(|number| index.resolve(number)).collect::<BTreeSet<_>>() {
         // A value that several patients have links nobody.
         let aliases = index.aliases(patient).filter(|alias| index.resolve(alias) == patient);
-        links.extend(aliases.map(|alias| Link {
+        links.extend(aliases.map(|alias| LinkedNumbers {
             numbers: [id(patient), id(alias)],
             is_merge: filed.contains(alias),
         }));

@@ -9,13 +9,15 @@ use medveil_deid_core::cell::identity;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_hl7::Reading;
 use medveil_omop::{Mapped, Mapping};
+use medveil_persons::Roster;
 use medveil_run::{DatasetError, Discovery, Format, Source};
 use medveil_schema::{Column, Schema, Table, table_name};
 use medveil_table::{Filter, Job};
 
-use super::demographics::{ByNumber, Columns, fhir_patients};
-use super::issuer::Declaration;
-use super::roster::{Roster, SeenColumns};
+use super::declaration::Declaration;
+use super::demographics::{
+    ByNumber, Columns, SeenColumns, add_message, add_patient, fhir_patients,
+};
 use crate::common_model::{PERSONS, patient_numbers};
 use crate::completion;
 use crate::reason::Reason;
@@ -42,7 +44,7 @@ impl MappedSource<'_> {
             numbers.iter().flatten().map(|number| (number.as_str(), Default::default())).collect();
         let mut seen = SeenColumns::default();
         self.read(&mut patients, (declaration, &mut seen), job)?;
-        Roster::new(patients, declaration).with_columns(seen, declaration)
+        seen.roster(patients, declaration)
     }
 
     fn read(
@@ -145,7 +147,7 @@ fn read_resources(file: &Source, patients: &mut ByNumber<'_>) -> io::Result<()> 
         for patient in fhir_patients(&record) {
             let id = identity(patient.id.as_str().unwrap_or_default());
             if let Some(known) = patients.get_mut(&*id) {
-                known.add_patient(&patient);
+                add_patient(known, &patient);
             }
         }
     }
@@ -166,7 +168,7 @@ fn read_messages(file: &Source, patients: &mut ByNumber<'_>) -> io::Result<()> {
             if let [id] = &ids[..]
                 && let Some(known) = patients.get_mut(&*identity(id))
             {
-                known.add_message(message);
+                add_message(known, message);
             }
         }
         bytes.drain(..rest);

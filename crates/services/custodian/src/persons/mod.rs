@@ -1,49 +1,45 @@
-//! The hospital's patient index: which record numbers belong to one person.
+//! Stores the hospital's patient index, from which `medveil-persons` tells who is one person.
 //!
 //! ```text
-//!  identity numbers, names, births, further columns --> `roster` --+             +--> `resolve`
-//!                                                                  +--> `index` -+
-//!  FHIR links, HL7 merges, further identifiers      --> `links` ---+             +--> `comparison`
+//!  identity numbers, names, births, further columns --> `demographics` --+
+//!                                                                        +--> `index`
+//!  FHIR links, HL7 merges, further identifiers      --> `links` ---------+
 //! ```
-//!
-//! A number is known by its [`Issuer`], since each system counts its patients from its own start.
 //!
 //! The review of the consent register applies each refusal to all numbers of its person, so
 //! whatever reads consents agrees. The index spans all datasets. It remembers numbers that have
 //! left them, because a project may still deliver an older version.
 
-mod comparison;
+mod declaration;
 mod demographics;
 mod index;
 mod issuer;
 mod links;
 mod mapped_source;
 mod numbers;
-mod overlap;
-mod resolve;
-mod roster;
 mod survey;
 
 use std::path::Path;
 
-use comparison::Side;
-pub(crate) use comparison::{Comparison, Gap};
+pub use declaration::Declaration;
 pub(crate) use index::TABLES;
 use index::source_label;
-pub use issuer::{Declaration, Issuer};
+pub(crate) use issuer::StoredIssuer;
 pub(crate) use mapped_source::MappedSource;
+use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::state::release::Release;
-use medveil_ledger::{DatasetId, ObjectRef, OrganisationId, Slug};
+use medveil_ledger::{ChainId, DatasetId, ObjectRef, OrganisationId, Slug};
+use medveil_persons::Side;
+pub(crate) use medveil_persons::{Comparison, Gap, Person};
+pub use medveil_persons::{Issuer, Numbering, Roster};
 use medveil_run::Source;
 pub(crate) use numbers::{DeclaredLinks, TABLES as NUMBER_TABLES, numbers_of};
-pub use overlap::Numbering;
-pub(crate) use resolve::Person;
-pub use roster::Roster;
 pub use survey::{Found, SharedNumbers, Survey};
 
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError};
+use crate::files::private_file;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, Reader, latest};
 use crate::preview::read_only;
@@ -71,6 +67,20 @@ pub fn may_have_issuer(
     read_only(settings, ledger, owner)?.may_have_issuer(dataset, issuer)
 }
 
+/// The label of the hospital's first dataset, if that is another than `label`. The dataset with
+/// that label must then state its issuer.
+///
+/// # Errors
+/// [`StoreError`].
+pub fn earlier_dataset(
+    settings: &Settings,
+    (chain, owner): (ChainId, OrganisationId),
+    label: Slug,
+) -> Result<Option<Slug>, StoreError> {
+    let store = Store::open(&private_file(&settings.folder), chain, owner)?;
+    Ok(first_dataset(&store, settings)?.filter(|first| *first != label))
+}
+
 /// The patients of a dataset's records. Mapped tables have none of the declared columns.
 pub(crate) fn roster(
     dataset: &Dataset,
@@ -84,21 +94,37 @@ pub(crate) fn roster(
     demographics::read(dataset, patients, declaration)
 }
 
+/// The first dataset. The order of the settings decides until the custodian has noted it.
+fn first_dataset(store: &Store, settings: &Settings) -> Result<Option<Slug>, StoreError> {
+    Ok(store.first_dataset(settings)?.or(settings.datasets.first().map(|first| first.label)))
+}
+
 /// The indexed datasets among those of the settings.
-fn sides(store: &Store, settings: &Settings) -> Result<Vec<Side>, StoreError> {
-    let mut rosters = store.rosters()?;
-    let sides = settings.datasets.iter().filter_map(|dataset| {
-        let (label, roster) = rosters.remove_entry(dataset.label.as_str())?;
-        // An invalid declaration vouches for nothing, and is reported as a fault of its source.
-        let declaration = Declaration::read(&settings.plans, dataset.label).unwrap_or_default();
-        Some(Side { label, declaration, roster })
-    });
-    Ok(sides.collect())
+fn sides(
+    store: &Store,
+    settings: &Settings,
+    (chain, owner): (ChainId, OrganisationId),
+) -> Result<Vec<Side>, StoreError> {
+    let (mut rosters, first) = (store.rosters()?, first_dataset(store, settings)?);
+    let mut sides = Vec::new();
+    for label in settings.datasets.iter().map(|dataset| dataset.label) {
+        let Some(roster) = rosters.remove(label.as_str()) else { continue };
+        // A declaration vouches for nothing if it is invalid, or its issuer is not in force. Both
+        // are reported as faults of its source.
+        let mut declaration = Declaration::read(&settings.plans, label).unwrap_or_default();
+        let in_force = store.issuer(DatasetId::derive(chain, owner, label))?;
+        if declaration.own_issuer() != in_force {
+            declaration.issuer = (!in_force.is_hospital()).then_some(in_force);
+        }
+        sides.push(declaration.side(label, roster, first));
+    }
+    Ok(sides)
 }
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Indexes the new versions of all datasets. Returns whether each could be read.
     pub(crate) fn index_persons(&self) -> Result<bool, CustodianError> {
+        self.note_first_dataset()?;
         let mut is_complete = true;
         for (id, (settings, _)) in &self.datasets {
             let (label, declaration) = (settings.label, self.declaration(*id, settings.label)?);
@@ -171,6 +197,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         (id, label): (DatasetId, Slug),
         issuer: Issuer,
     ) -> Result<(), JobError> {
+        self.note_first_dataset()?;
         if self.store.issuer(id)? == issuer {
             return Ok(());
         }
@@ -188,12 +215,33 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// Compares the indexed datasets. Most hospitals have one, with nothing to compare.
     pub(crate) fn compare_datasets(&self) -> Result<Comparison, StoreError> {
-        if self.datasets.len() < 2 && !self.store.has_ambiguous_ids()? {
+        let first = first_dataset(&self.store, &self.settings)?;
+        let has_further = self.settings.datasets.iter().any(|it| Some(it.label) != first);
+        if !has_further && !self.store.has_ambiguous_ids()? {
             return Ok(Comparison::default());
         }
-        let (sides, dismissed) =
-            (sides(&self.store, &self.settings)?, self.store.dismissed_holds()?);
+        let hospital = (self.ledger.chain(), self.ledger.organisation());
+        let sides = sides(&self.store, &self.settings, hospital)?;
+        let dismissed = self.store.dismissed_holds()?;
         Ok(Comparison::new(&sides, |labels| dismissed.contains(&shared_numbers_hold(labels).id)))
+    }
+
+    /// Notes the dataset that was registered first, or else the first in the settings.
+    fn note_first_dataset(&self) -> Result<(), CustodianError> {
+        if self.store.first_dataset(&self.settings)?.is_some() {
+            return Ok(());
+        }
+        let (chain, owner) = (self.ledger.chain(), self.ledger.organisation());
+        let mut heights = Vec::new();
+        for dataset in &self.settings.datasets {
+            let id = DatasetId::derive(chain, owner, dataset.label);
+            let registered = crate::ledger::version::<Registered>(&self.ledger, &id, 1)?;
+            heights.push((registered.map_or(u64::MAX, |it| it.height), dataset.label));
+        }
+        if let Some((_, label)) = heights.into_iter().min_by_key(|(height, _)| *height) {
+            self.store.set_first_dataset(label)?;
+        }
+        Ok(())
     }
 
     fn may_have_issuer(&self, id: DatasetId, issuer: Issuer) -> Result<bool, CustodianError> {

@@ -4,18 +4,20 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use medveil_deid_core::cell::identity;
-use medveil_ledger::{DatasetId, ReleaseId, Slug};
+use medveil_ledger::{DatasetId, Slug};
+use medveil_persons::{Demographics, Directory as _, Issuer, Likeness, Trust};
 use rusqlite::{Connection, OptionalExtension as _, params};
 
-use super::demographics::{Demographics, Likeness, Trust};
 use super::index::source_label;
-use super::issuer::Issuer;
+use crate::settings::Settings;
 use crate::store::{Store, StoreError};
 
 /// These tables are added to older files, whose readers ignore them.
 pub(crate) const TABLES: &str = "
     -- The datasets whose numbers are not the hospital's.
     CREATE TABLE IF NOT EXISTS issuer (dataset BLOB PRIMARY KEY, name TEXT NOT NULL) WITHOUT ROWID;
+    -- The dataset whose numbers are the hospital's unless it states otherwise.
+    CREATE TABLE IF NOT EXISTS first_dataset (one INTEGER PRIMARY KEY, label TEXT NOT NULL);
     -- The further id that a column of a dataset gives to the patient with the id `number`.
     CREATE TABLE IF NOT EXISTS other_number (
         number TEXT NOT NULL, label TEXT NOT NULL, other TEXT NOT NULL, source TEXT NOT NULL,
@@ -36,18 +38,6 @@ pub(crate) const TABLES: &str = "
 /// By an id in a declared column, the patients for whom its consents count.
 pub(crate) type DeclaredLinks = HashMap<String, Vec<String>>;
 
-impl Issuer {
-    /// The issuer of the numbers in a release's cohort.
-    pub(crate) fn of_release(db: &Connection, release: ReleaseId) -> rusqlite::Result<Self> {
-        // A reader may come before the custodian has added the table.
-        if !db.table_exists(None::<&str>, "issuer")? {
-            return Ok(Self::default());
-        }
-        let sql = "SELECT name FROM issuer JOIN given USING (dataset) WHERE release = ?1";
-        select_issuer(db, sql, release.0)
-    }
-}
-
 /// An id, and those of the patients in whose declared column it stands, for a reader beside the
 /// custodian.
 pub(crate) fn numbers_of(db: &Connection, id: &str) -> rusqlite::Result<Vec<String>> {
@@ -62,6 +52,21 @@ impl Store {
     /// The issuer of a dataset's patient column.
     pub(crate) fn issuer(&self, dataset: DatasetId) -> Result<Issuer, StoreError> {
         Ok(select_issuer(&self.db, "SELECT name FROM issuer WHERE dataset = ?1", dataset.0)?)
+    }
+
+    /// The hospital's first dataset. It stays so when it leaves the `settings`, since the forms
+    /// under its numbers stay too, unless it was never registered.
+    pub(super) fn first_dataset(&self, settings: &Settings) -> Result<Option<Slug>, StoreError> {
+        let mut query = self.db.prepare_cached("SELECT label FROM first_dataset")?;
+        let label: Option<String> = query.query_row([], |row| row.get(0)).optional()?;
+        let Some(label) = label.and_then(|label| Slug::new(&label).ok()) else { return Ok(None) };
+        let is_listed = settings.datasets.iter().any(|dataset| dataset.label == label);
+        Ok((is_listed || !self.versions(label)?.is_empty()).then_some(label))
+    }
+
+    pub(super) fn set_first_dataset(&self, label: Slug) -> Result<(), StoreError> {
+        self.db.execute("REPLACE INTO first_dataset VALUES (1, ?1)", [label.as_str()])?;
+        Ok(())
     }
 
     /// Gives the indexed numbers of a dataset another issuer. The forms and handles of `decided`
@@ -305,7 +310,7 @@ fn declared() -> String {
     )
 }
 
-fn select_issuer(db: &Connection, sql: &str, key: [u8; 32]) -> rusqlite::Result<Issuer> {
+pub(super) fn select_issuer(db: &Connection, sql: &str, key: [u8; 32]) -> rusqlite::Result<Issuer> {
     let name: Option<String> =
         db.prepare_cached(sql)?.query_row([key], |row| row.get(0)).optional()?;
     name.map_or(Ok(Issuer::default()), |name| {

@@ -1,19 +1,18 @@
 //! Tells the steward how a dataset's numbers meet the consent register and the other datasets.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use medveil_ledger::{ChainId, OrganisationId, Slug};
+use medveil_persons::{Comparison, EXAMPLES, Issuer, Lookup, Numbering, Pair, Roster};
 use serde::Serialize;
 
-use super::comparison::{Comparison, EXAMPLES, Pair, Side};
-use super::demographics::Trust;
-use super::issuer::{Declaration, Issuer};
-use super::overlap::Numbering;
-use super::roster::Roster;
+use super::declaration::Declaration;
 use crate::files::private_file;
-use crate::register::{RegisterError, deciders, loose, shared_numbers_hold, unsearchable_hold};
+use crate::register::{
+    RegisterError, deciders, shared_numbers_hold, unsearchable_hold, unstated_issuer_hold,
+};
 use crate::settings::Settings;
-use crate::store::{Store, StoreError};
+use crate::store::Store;
 
 /// What registering a dataset with a declaration means for consents and refusals.
 #[derive(Default, Serialize)]
@@ -21,6 +20,8 @@ pub struct Survey {
     pub issuer: Issuer,
     /// Whether the steward has named the issuer.
     pub is_stated: bool,
+    /// Whether consents admit nobody to it until the issuer is named.
+    pub needs_issuer: bool,
     /// The issuers of its further columns that no other dataset has, and that may be mistyped.
     pub unknown_issuers: BTreeSet<Issuer>,
     /// The ids with a recorded consent or an online account.
@@ -72,26 +73,28 @@ impl Survey {
         let store = Store::open(&private_file(&settings.folder), chain, owner)?;
         let candidates = std::mem::take(&mut roster.candidates);
         let mut survey = Self { issuer: declaration.own_issuer(), candidates, ..Self::default() };
-        let mut sides = super::sides(&store, settings)?;
+        let mut sides = super::sides(&store, settings, (chain, owner))?;
         sides.retain(|side| side.label != label.as_str());
         survey.is_stated = declaration.issuer.is_some();
         survey.unknown_issuers = declaration.columns.values().copied().collect();
         survey.unknown_issuers.retain(|issuer| {
             let is_known = issuer.is_hospital() || *issuer == survey.issuer;
-            !is_known && !sides.iter().any(|side| side.declaration.names(*issuer))
+            !is_known && !sides.iter().any(|side| side.names(*issuer))
         });
-        sides.push(Side { label: label.to_string(), declaration: declaration.clone(), roster });
+        sides.push(declaration.side(label, roster, super::first_dataset(&store, settings)?));
 
         let dismissed = store.dismissed_holds()?;
         let comparison =
             Comparison::new(&sides, |labels| dismissed.contains(&shared_numbers_hold(labels).id));
         let own = comparison.pairs.iter().filter_map(|pair| SharedNumbers::new(pair, label));
         survey.shared = own.collect();
+        survey.needs_issuer = comparison.unstated.contains(label.as_str())
+            && !dismissed.contains(&unstated_issuer_hold(label.as_str()).id);
 
         let lookup = Lookup::new(&sides[sides.len() - 1].roster);
         let (mut consenting, refusing) = deciders(&settings.folder)?;
         consenting.extend(store.tied_patients()?);
-        let found = consenting.iter().filter(|id| lookup.admitting.contains(id.as_str())).count();
+        let found = consenting.iter().filter(|id| lookup.admits(id)).count();
         survey.consents = Found { found, total: consenting.len() };
         survey.refusals.total = refusing.len();
         for id in refusing {
@@ -117,7 +120,7 @@ impl SharedNumbers {
         let own = pair.labels.iter().position(|it| it == label.as_str())?;
         Some(Self {
             dataset: pair.labels[1 - own].clone(),
-            count: pair.overlap.len(),
+            count: pair.overlap.count(),
             differing: pair.overlap.differing().count(),
             examples: pair.overlap.differing().take(EXAMPLES).cloned().collect(),
             numbering: pair.numbering,
@@ -135,48 +138,5 @@ impl std::fmt::Debug for Survey {
 impl std::fmt::Debug for SharedNumbers {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("SharedNumbers").field("dataset", &self.dataset).finish_non_exhaustive()
-    }
-}
-
-/// The ways to a dataset's patients.
-#[derive(Default)]
-struct Lookup<'a> {
-    /// The ids under which a consent counts.
-    admitting: BTreeSet<&'a str>,
-    /// The patients whom a refusal reaches, by its id in the form that all spellings share.
-    by_id: BTreeMap<String, Vec<&'a str>>,
-    /// The same by the hash of an identity number.
-    by_identity: BTreeMap<i64, Vec<&'a str>>,
-}
-
-impl<'a> Lookup<'a> {
-    fn new(roster: &'a Roster) -> Self {
-        let mut lookup = Self::default();
-        for (id, records) in &roster.patients {
-            lookup.admitting.insert(id);
-            lookup.by_id.entry(loose(id).into_owned()).or_default().push(id);
-            for (hash, _) in &records.identities {
-                lookup.by_identity.entry(*hash).or_default().push(id);
-            }
-            for other in records.others.iter().filter(|other| other.trust != Trust::Ambiguous) {
-                lookup.by_id.entry(loose(&other.id).into_owned()).or_default().push(id);
-                lookup.admitting.extend((other.trust == Trust::Declared).then_some(&*other.id));
-            }
-        }
-        lookup
-    }
-
-    /// Whether a refusal of the person with these numbers reaches a patient.
-    fn finds(&self, store: &Store, numbers: &BTreeSet<String>) -> Result<bool, StoreError> {
-        let (mut reached, mut strangers) = (Vec::<&str>::new(), BTreeSet::new());
-        for number in numbers {
-            reached.extend(self.by_id.get(&*loose(number)).into_iter().flatten());
-            for records in store.demographics(number)?.values() {
-                let known = records.identities.iter();
-                reached.extend(known.filter_map(|(hash, _)| self.by_identity.get(hash)).flatten());
-            }
-            strangers.extend(store.split_from(number)?);
-        }
-        Ok(reached.iter().any(|patient| !strangers.contains(*patient)))
     }
 }

@@ -10,7 +10,7 @@ use rusqlite::params;
 use serde::{Deserialize, Serialize};
 
 use super::LostChange;
-use super::spelling::loose;
+use super::loose;
 use crate::store::{Store, StoreError, Tie, integer, number};
 
 /// These tables are added to older files, whose readers ignore them.

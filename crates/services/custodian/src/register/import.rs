@@ -10,8 +10,8 @@ use medveil_protocol::register::{RecordedDecision, narrowings};
 use medveil_table::Job;
 use serde::Serialize;
 
+use super::loose;
 use super::pages::Pages;
-use super::spelling::loose;
 use super::{
     Batch, Defaults, Fields, Hold, HoldCause, Origin, Recorder, RegisterError, Row, SkippedPart,
     Spellings, Summary, read_file,

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+use medveil_ledger::DatasetId;
 use medveil_ledger::vocabulary::Provision;
 
 use super::reach::Reach;
@@ -20,6 +21,11 @@ pub(super) type Unsearchable = BTreeMap<(String, Option<String>), Vec<Provision>
 /// The hold on the numbers that two datasets share, without those numbers.
 pub(crate) fn shared_numbers_hold(labels: &[String; 2]) -> Hold {
     hold(HoldCause::SharedNumbers, None, labels)
+}
+
+/// The hold on a further dataset that does not state its issuer.
+pub(crate) fn unstated_issuer_hold(label: &str) -> Hold {
+    hold(HoldCause::SharedNumbers, None, &[label.to_owned()])
 }
 
 /// The hold on a dataset in which refusals cannot be looked up, or only those of one `refuser`.
@@ -61,6 +67,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
             raised.push((hold, Reach::new(patients, Vec::new())));
         }
+
+        // The register also has forms of people who are in no dataset, so any number may be theirs.
+        for label in &comparison.unstated {
+            let hold = unstated_issuer_hold(label);
+            if let Some(id) = self.labelled(label).filter(|_| !dismissed.contains(&hold.id)) {
+                raised.push((hold, Reach::of_consents(id)));
+            }
+        }
         Ok(raised)
     }
 
@@ -73,16 +87,18 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     ) -> Result<Vec<(Hold, Reach)>, CustodianError> {
         let mut raised = Vec::new();
         for ((label, refuser), refusals) in unsearchable {
-            let mut datasets = self.datasets.iter();
-            let Some((id, _)) = datasets.find(|(_, (it, _))| it.label.as_str() == label) else {
-                continue;
-            };
+            let Some(id) = self.labelled(&label) else { continue };
             let hold = unsearchable_hold(&label, refuser.as_deref());
             if !dismissed.contains(&hold.id) {
-                raised.push((hold, Reach::new(BTreeSet::new(), refusals).within(*id)));
+                raised.push((hold, Reach::new(BTreeSet::new(), refusals).within(id)));
             }
         }
         Ok(raised)
+    }
+
+    fn labelled(&self, label: &str) -> Option<DatasetId> {
+        let mut datasets = self.datasets.iter();
+        datasets.find(|(_, (settings, _))| settings.label.as_str() == label).map(|(id, _)| *id)
     }
 }
 

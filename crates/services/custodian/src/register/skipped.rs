@@ -10,8 +10,8 @@ use medveil_errors::{Message, message};
 use medveil_ledger::Digest;
 use medveil_run::{Part, Skipped};
 
+use super::loose;
 use super::notes::mentions_refusal;
-use super::spelling::loose;
 
 /// Phrases that report one person's refusal. A title or a cover sheet has no use for them.
 const REFUSAL_REPORTS: &str = "withdrew|has withdrawn|withdrawn:|refused|objected|opted out|\

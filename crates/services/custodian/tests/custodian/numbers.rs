@@ -37,8 +37,9 @@ fn visits(header: &str, cells: impl Fn(u8) -> String) -> String {
     format!("{},glucose\n{}", header.trim_end(), String::from_iter(rows))
 }
 
-/// Adds a second dataset, in which person `n` has the id `id(n)`.
+/// Adds a second dataset, in which person `n` has the id `id(n)`. Only it states its issuer.
 fn admit(world: &World, id: impl Fn(u8) -> String) {
+    declare(world, "");
     let rows = (1..=20).map(|person| person_row(&id(person), person, person));
     world.write_admissions("people.csv", &format!("{PEOPLE}{}", String::from_iter(rows)));
 }
@@ -175,6 +176,7 @@ fn a_withdrawal_under_the_hospitals_number_holds_a_nameless_dataset_with_other_n
 #[test]
 fn a_withdrawal_under_a_nameless_datasets_number_holds_the_consented_release_of_a_named_one() {
     let world = hospital(PEOPLE, |number| person_row(&patient(number), number, number));
+    declare(&world, "");
     world.write_admissions("people.csv", &visits("patient_id", |number| format!("S{number:03}")));
     consent(&world, (1..=20).map(patient));
     record(&world, &row("S003", "withdrawal", 0));
@@ -224,15 +226,91 @@ fn the_survey_does_not_count_a_refusal_across_a_split() {
 }
 
 #[test]
-fn short_numbers_that_nothing_confirms_wait_for_the_steward() {
-    let number = |number: u8| (100 + u32::from(number)).to_string();
-    let world = hospital("patient_id", number);
-    admit(&world, number);
-    consent(&world, (1..=20).map(number));
+fn numbers_that_nothing_confirms_wait_for_the_steward_whatever_their_form() {
+    for prefix in ["1", "0000", "MZ", "202500"] {
+        let number = |number: u8| format!("{prefix}{number:02}");
+        let world = hospital("patient_id", number);
+        admit(&world, number);
+        consent(&world, (1..=20).map(number));
+        let request = release(&world, ConsentMode::Required);
+        assert_eq!(causes(&world, request), [HoldCause::SharedNumbers], "{prefix}");
+        declare(&world, "issuer = 'hospital'");
+        assert_eq!(delivered(&world, request).len(), 20, "{prefix}");
+    }
+}
+
+/// Makes the requested dataset the hospital's second. The first has the ids `id(n)`.
+fn admit_first(world: &World, id: impl Fn(u8) -> String) {
+    admit(world, id);
+    let mut settings = world.settings();
+    settings.datasets.remove(0);
+    let (book, vault) = (world.book.clone(), world.safe.clone());
+    Custodian::open_with(settings, book, vault, Hook::default()).unwrap().turn().unwrap();
+}
+
+/// The hospital has forms of many patients who are in no dataset.
+#[test]
+fn a_further_dataset_without_an_issuer_borrows_no_consent_although_it_shares_no_number() {
+    let world = hospital("patient_id", |number| patient(number + 100));
+    admit_first(&world, patient);
+    consent(&world, (1..=120).map(patient));
     let request = release(&world, ConsentMode::Required);
     assert_eq!(causes(&world, request), [HoldCause::SharedNumbers]);
-    declare(&world, "issuer = 'hospital'");
+    assert!(survey(&world).needs_issuer);
+
+    // The forms stay in the register when their dataset leaves the settings.
+    fs::remove_dir_all(world.home.path().join("admissions")).unwrap();
+    assert_eq!(causes(&world, request), [HoldCause::SharedNumbers]);
+
+    declare(&world, "issuer = 'checkups'");
+    consent(&world, (101..=110).map(|number| format!("checkups:{}", patient(number))));
+    assert_eq!(delivered(&world, request), (1..=10).collect());
+}
+
+#[test]
+fn a_further_dataset_whose_records_agree_needs_no_statement() {
+    let world = hospital(PEOPLE, |number| person_row(&patient(number), number, number));
+    admit_first(&world, patient);
+    consent(&world, (1..=20).map(patient));
+    let request = release(&world, ConsentMode::Required);
     assert_eq!(delivered(&world, request).len(), 20);
+    assert!(!survey(&world).needs_issuer);
+}
+
+#[test]
+fn refusals_apply_to_a_further_dataset_before_it_states_its_issuer() {
+    let cells = |number| person_row(&patient(number + 100), number + 100, number + 100);
+    let world = hospital(PEOPLE, cells);
+    admit_first(&world, patient);
+    record(&world, &row(&patient(103), "objection", 0));
+    let request = release(&world, ConsentMode::OptOut);
+    assert_eq!(delivered(&world, request), (1..=20).filter(|number| *number != 3).collect());
+    assert!(survey(&world).needs_issuer);
+}
+
+#[test]
+fn a_release_that_rests_on_no_statement_is_suspended_and_outlasts_the_statement() {
+    let world = hospital("patient_id", patient);
+    admit_first(&world, patient);
+    declare(&world, "issuer = 'hospital'");
+    consent(&world, (1..=20).map(patient));
+    let request = release(&world, ConsentMode::Required);
+    assert_eq!(access_after_turns(&world, request, 1), Ok(()));
+
+    // Earlier programs stored such releases.
+    declare(&world, "");
+    assert!(access_after_turns(&world, request, 1).is_err());
+    record(&world, &row(&patient(3), "withdrawal", 0));
+
+    // An issuer that cannot come into force vouches for nothing.
+    declare(&world, "issuer = 'checkups'");
+    world.keeper().turn().unwrap();
+    assert_eq!(world.posted(request).unwrap().version, 1);
+
+    declare(&world, "issuer = 'hospital'");
+    assert_eq!(delivered(&world, request), (1..=20).filter(|number| *number != 3).collect());
+    assert!(world.keeper().store().holds().unwrap().is_empty());
+    assert_eq!(access_after_turns(&world, request, 2), Ok(()));
 }
 
 #[test]

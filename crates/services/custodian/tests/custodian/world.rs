@@ -307,11 +307,19 @@ impl World {
         std::fs::write(folder.join(format!("{LABEL}.toml")), text).unwrap();
     }
 
-    /// Writes a file of a second dataset, which nobody requests.
+    /// Writes a file of a second dataset, which nobody requests. Both have the hospital's numbers,
+    /// unless they have a declaration already.
     pub fn write_admissions(&self, name: &str, text: &str) {
         let folder = self.home.path().join(ADMISSIONS);
         std::fs::create_dir_all(&folder).unwrap();
         std::fs::write(folder.join(name), text).unwrap();
+
+        let declarations = self.home.path().join("plans/numbers");
+        std::fs::create_dir_all(&declarations).unwrap();
+        let files = [LABEL, ADMISSIONS].map(|label| declarations.join(format!("{label}.toml")));
+        for file in files.iter().filter(|file| !file.exists()) {
+            std::fs::write(file, "issuer = 'hospital'").unwrap();
+        }
     }
 
     pub fn settings(&self) -> Settings {

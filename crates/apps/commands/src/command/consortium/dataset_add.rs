@@ -135,16 +135,15 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     }
     let declaration = declare(args, &settings.plans)?;
     let forms = args.forms.check(&args.dir, &args.node, &declaration, console)?;
+    if declaration.issuer.is_none() {
+        dataset_numbers::require_first(&registered, (chain, owner), label)?;
+    }
     let (contents, roster) = check_source(args, &settings, &declaration)?;
     if let Some(mapped) = &contents.mapped {
         mapped.balance.check_accepted().map_err(Failure::refusal)?;
     }
     let survey = Survey::new(&registered, (chain, owner), (label, &declaration, roster));
     let survey = survey.map_err(failed)?;
-    // A steward who has stated the issuer gets holds instead.
-    if declaration.issuer.is_none() {
-        dataset_numbers::refuse_strangers(&survey)?;
-    }
     if !args.dry_run {
         entry.patient.clone_from(&contents.patient);
         if args.key.is_none() && !dataset.key.exists() {
@@ -213,7 +212,7 @@ fn declare(args: &AddArgs, plans: &Path) -> Result<Declaration, Failure> {
     let mut declaration = args.declaration.change(before);
     // A column with the hospital's numbers shows that the patient column has others.
     if declaration.columns.values().any(|issuer| issuer.is_hospital()) {
-        declaration.issuer.get_or_insert(args.label.into());
+        declaration.issuer.get_or_insert(args.label.as_str().parse().map_err(Failure::unusable)?);
     }
     Ok(declaration)
 }

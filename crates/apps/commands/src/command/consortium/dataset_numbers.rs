@@ -3,13 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use medveil_custodian::Reader as _;
 use medveil_custodian::persons::{
-    Declaration, Issuer, Numbering, SharedNumbers, Survey, may_have_issuer,
+    Declaration, Issuer, Numbering, SharedNumbers, Survey, earlier_dataset, may_have_issuer,
 };
 use medveil_custodian::source_check::check_numbers;
-use medveil_errors::message;
-use medveil_ledger::Slug;
+use medveil_custodian::{Reader as _, Settings};
+use medveil_errors::{message, phrase};
+use medveil_ledger::{ChainId, OrganisationId, Slug};
 use medveil_node::Folder;
 use medveil_steward::command::write_new;
 use medveil_steward::console::Console;
@@ -41,7 +41,7 @@ pub struct NumbersArgs {
 
 #[derive(Args, Debug)]
 pub(super) struct DeclarationArgs {
-    /// Who issues the numbers in the patient column: `hospital`, or a name for another system
+    /// Who issues the patient numbers: `hospital`, or a name. Needed from the second dataset on
     #[arg(long, value_name = "NAME")]
     issuer: Option<Issuer>,
     /// A further column with patients' numbers, such as person_source_value=hospital; repeatable
@@ -105,23 +105,31 @@ pub(super) fn save(declaration: &Declaration, plans: &Path, label: Slug) -> Resu
     write_new(&file, declaration.to_toml().as_bytes(), true, false)
 }
 
-/// Refuses a new dataset that evidently gives known numbers to other people. Once registered, it
-/// would also hold the releases of the other dataset.
-pub(super) fn refuse_strangers(survey: &Survey) -> Result<(), Failure> {
-    let Some(SharedNumbers { dataset, count, differing, .. }) =
-        survey.shared.iter().find(|shared| shared.is_independent)
-    else {
+/// Refuses a dataset without an issuer, unless it is the hospital's first.
+pub(super) fn require_first(
+    settings: &Settings,
+    hospital: (ChainId, OrganisationId),
+    label: Slug,
+) -> Result<(), Failure> {
+    let Some(first) = earlier_dataset(settings, hospital, label).map_err(Failure::unusable)? else {
         return Ok(());
     };
-    let differing = if *differing > 0 { differing } else { count };
+    let declaration = Declaration::read(&settings.plans, first).unwrap_or_default();
+    let question = match declaration.issuer.filter(|issuer| !issuer.is_hospital()) {
+        None => phrase!(
+            "if they are the hospital's, like those of `{first}`",
+            "若与 `{first}` 一样使用本院编号"
+        ),
+        Some(_) => phrase!("if they are the hospital's", "若使用本院编号"),
+    };
     Err(Failure::refusal(message!(
-        "dataset.numbers",
-        "this dataset and `{dataset}` give the same numbers to different people ({differing} of \
-         {count}). If it numbers its patients by itself, name its system with `--issuer NAME`, \
-         also when you record its consents. Otherwise check `--patient` and `--numbers`",
-        "此数据集与 `{dataset}` 的相同编号属于不同的人（{count} 个中有 {differing} 个）。\
-         若它自行为患者编号，请用 `--issuer NAME` 为该系统命名，登记其知情同意时也须注明；\
-         否则请检查 `--patient` 和 `--numbers`"
+        "dataset.issuer",
+        "say who issues the patient numbers of `{label}`, since the same numbers may be other \
+         people's elsewhere. Add `--issuer hospital` {question}. If its system counts patients by \
+         itself, add a name such as `--issuer {label}`, also when you record its consents",
+        "相同的编号在别处可能属于他人，请注明 `{label}` 的患者编号由谁编制。{question}，\
+         请加 `--issuer hospital`；若该系统自行为患者编号，请为其命名，如 `--issuer {label}`，\
+         登记其知情同意时也须注明"
     )))
 }
 
@@ -133,6 +141,13 @@ pub(super) fn describe(survey: &Survey, label: Slug, console: &Console) -> Vec<S
             format!("Its numbers are issued by `{issuer}`."),
             format!("其患者编号由 `{issuer}` 编制。"),
         )
+    } else if survey.needs_issuer {
+        let text = console.text(
+            "No issuer is stated, so releases that need consent wait. State it with `--issuer \
+             hospital`, or a name for another system.",
+            "未注明编号机构，需要同意的发布暂停。请用 `--issuer hospital` 注明，或为其他系统命名。",
+        );
+        text.to_owned()
     } else {
         let en = "No issuer is stated, so its numbers count as the hospital's.";
         console.text(en, "未注明编号机构，其患者编号视为本院编号。").to_owned()
@@ -155,9 +170,7 @@ pub(super) fn describe(survey: &Survey, label: Slug, console: &Console) -> Vec<S
             format!("其他数据集均未使用 `{issuer}` 的编号，请检查拼写。"),
         )
     }));
-    lines.extend(
-        survey.shared.iter().map(|shared| describe_shared(shared, (label, survey), console)),
-    );
+    lines.extend(survey.shared.iter().map(|shared| describe_shared(shared, label, console)));
     lines.extend((survey.unsearchable > 0).then(|| describe_unsearchable(survey, console)));
     lines.extend(survey.candidates.iter().map(|column| {
         let column = column.escape_debug();
@@ -175,11 +188,7 @@ pub(super) fn describe(survey: &Survey, label: Slug, console: &Console) -> Vec<S
     lines
 }
 
-fn describe_shared(
-    shared: &SharedNumbers,
-    (label, survey): (Slug, &Survey),
-    console: &Console,
-) -> String {
+fn describe_shared(shared: &SharedNumbers, label: Slug, console: &Console) -> String {
     let SharedNumbers { dataset, count, differing, .. } = shared;
     let opening = if dataset == label.as_str() {
         console.say(
@@ -205,25 +214,19 @@ fn describe_shared(
             ),
         ),
         Numbering::Same => console.text(" Their records agree.", "两处记录一致。").to_owned(),
-        Numbering::Presumed if survey.is_stated => console
+        Numbering::Stated => console
             .text(
                 " Nothing can be compared, so they count as the same people, as you have stated.",
                 "没有可比对的信息，按您注明的编号机构视为同一批人。",
             )
             .to_owned(),
-        Numbering::Presumed => console
-            .text(
-                " Nothing can be compared, and they count as the same people. If they are not, \
-                 name this system with `--issuer NAME`.",
-                "没有可比对的信息，现视为同一批人。若并非如此，请用 `--issuer NAME` 为此系统命名。",
-            )
-            .to_owned(),
         Numbering::Unverified | Numbering::Contradicted => console
             .text(
                 " Nothing shows that they mean the same people, so their releases wait. State the \
-                 issuer: `--issuer hospital`, or a name for another system.",
-                "没有信息表明它们是同一批人，涉及这些患者的发布暂停。请注明编号机构：\
-                 `--issuer hospital`，或为其他系统命名。",
+                 issuer of each dataset: `medveil dataset numbers LABEL --issuer hospital`, or a \
+                 name for another system.",
+                "没有信息表明它们是同一批人，涉及这些患者的发布暂停。请注明各数据集的编号机构：\
+                 `medveil dataset numbers LABEL --issuer hospital`，或为其他系统命名。",
             )
             .to_owned(),
     };

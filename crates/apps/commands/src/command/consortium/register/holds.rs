@@ -232,11 +232,14 @@ fn advise_on_numbers(holds: &[Hold], console: &Console) -> Result<(), Failure> {
     let has = |cause| holds.iter().any(|hold| hold.cause == cause);
     if has(HoldCause::SharedNumbers) {
         console.print(console.text(
-            "\nIf a dataset numbers its patients by itself, name its system with `medveil dataset\n\
-             numbers LABEL --issuer NAME`. If the numbers mean the same people, run\n\
-             `medveil consent resolve HOLD --dismiss`.",
-            "\n数据集自行为患者编号的，请用 `medveil dataset numbers LABEL --issuer NAME`\n\
-             为其系统命名；编号确指同一批人的，请运行 `medveil consent resolve HOLD --dismiss`。",
+            "\nSay whose numbers each of these datasets has. If they are the hospital's, run\n\
+             `medveil dataset numbers LABEL --issuer hospital`; its releases stay. If it numbers\n\
+             its patients by itself, give `--issuer` a name for its system. If the hold remains,\n\
+             and the numbers mean the same people, run `medveil consent resolve HOLD --dismiss`.",
+            "\n请注明上列各数据集的编号机构。使用本院编号的，请运行\n\
+             `medveil dataset numbers LABEL --issuer hospital`，已有的发布不受影响；\n\
+             自行为患者编号的，请用 `--issuer` 为其系统命名。注明后仍然暂停、而编号确指\n\
+             同一批人的，请运行 `medveil consent resolve HOLD --dismiss`。",
         ))?;
     }
     if has(HoldCause::ConflictingRecords) {

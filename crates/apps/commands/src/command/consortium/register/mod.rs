@@ -10,7 +10,7 @@ pub(super) mod with_dataset;
 use std::path::Path;
 
 use medveil_client::{Client, HttpLedger};
-use medveil_custodian::register::{RegisterError, Spellings};
+use medveil_custodian::register::{RegisterError, Spellings, search_spellings};
 use medveil_custodian::store::Store;
 use medveil_custodian::{CustodianError, Reader as _, Settings, preview};
 use medveil_errors::message;
@@ -90,7 +90,7 @@ impl Hospital {
 
     /// Finds how the datasets spell these ids.
     fn spellings<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Spellings, Failure> {
-        Spellings::search(self.settings.clone(), &self.ledger, self.id, ids)
+        search_spellings(self.settings.clone(), &self.ledger, self.id, ids)
             .map_err(Failure::unusable)
     }
 }
