@@ -29,7 +29,8 @@ fn continue_study(archive: &str, plan: &str) {
     assert_verifies(&home, "first", "january", "test-key");
 
     let study = ["--schema", "dictionary.toml", "--key", "test-key", "--study", "heart"];
-    home.ok(&[&["deid", "february", "--plan", plan, "--out", "next"], &study[..]].concat());
+    let exports = ["--exports", "increments"];
+    home.ok(&[&["deid", "february", "--plan", plan, "--out", "next"], &study[..], &exports].concat());
     let [first, second, next] =
         ["first", "second", "next"].map(|folder| Delivery::read(&home.path(folder)));
     next.assert_keeps(&first.of_patients(&second.patients()), LABELS);

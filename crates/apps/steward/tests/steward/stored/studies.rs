@@ -114,6 +114,10 @@ fn only_a_study_of_version_5_takes_its_exports_for_complete() {
     let home = stored("f0dc6228");
     for (name, missing) in [("tables-research-cohort@5", 1), ("tables-research-cohort@6", 0)] {
         let study = Study { home: &home, name };
+        if missing == 0 {
+            let asked = Said::from(study.deid_with("february", "").output().unwrap());
+            assert!(asked.stderr.contains("state `--exports complete`"), "{}", asked.all());
+        }
         study.deliver_february();
         let list = study.ok("deliveries --key key --study heart --deletions 2").stdout;
         let listed = Vec::from_iter(list.lines().skip(1));
@@ -224,12 +228,18 @@ impl Study<'_> {
         files
     }
 
-    /// The steward's usual command, from an export into the folder `next`.
+    /// February lacks a patient, so the steward states what the earlier programs assumed.
     fn deid(&self, export: &str) -> Command {
+        let exports = if self.name.ends_with("@5") { "" } else { "--exports increments" };
+        self.deid_with(export, exports)
+    }
+
+    /// The steward's usual command, from an export into the folder `next`.
+    fn deid_with(&self, export: &str, exports: &str) -> Command {
         let options = self.home.text(&self.file("options"));
         let has_record = self.home.path(&self.file("key.studies")).exists();
         let earlier = if has_record { "" } else { "--earlier first" };
-        let study = "--key key --study heart";
+        let study = format!("--key key --study heart {exports}");
         self.command(&format!("deid exports/{export} --out next {study} {earlier} {options}"))
     }
 
