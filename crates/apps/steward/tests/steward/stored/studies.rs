@@ -230,7 +230,8 @@ impl Study<'_> {
 
     /// February lacks a patient, so the steward states what the earlier programs assumed.
     fn deid(&self, export: &str) -> Command {
-        let exports = if self.name.ends_with("@5") { "" } else { "--exports increments" };
+        let is_stated = self.name.ends_with("@5") || self.name == "withdrawal";
+        let exports = if is_stated { "" } else { "--exports increments" };
         self.deid_with(export, exports)
     }
 
