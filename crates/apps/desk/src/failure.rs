@@ -8,7 +8,7 @@ use medveil_web::page::Page;
 use medveil_words::Text;
 
 use super::{tools::Failed, work::PRIVATE};
-use crate::site::SITE;
+use crate::{site::SITE, withdrawals::HELD};
 
 /// A failure that is shown as a page.
 pub(super) struct FailurePage {
@@ -60,6 +60,7 @@ pub fn title<'a>(look: &Look, failed: &Failed) -> &'a str {
     match code(failed) {
         GONE => look.say("Page not found", "页面不存在"),
         NOT_YOURS => look.say("This release is for another account", "该发布包属于其他账户"),
+        HELD => look.say("The withdrawals hold the release", "撤回清单有待处理"),
         _ if failed.is_refusal() => look.say("The release is refused", "无法生成发布包"),
         _ => look.say("Something went wrong", "操作失败"),
     }
@@ -226,6 +227,7 @@ const ADVICE: &[(&str, &str, &str)] = &[
          choose another purpose.",
         "数据未达到方案的要求。请调整方案、增加患者数量或更换用途。",
     ),
+    ("study.withdrawn", "Check the study's withdrawals.", "请核对本研究的撤回清单。"),
     (
         "key.invalid",
         "This is not a key file, and it was not changed. Choose another file.",

@@ -17,6 +17,7 @@
 //! | `upload`, `dictionary`, `purpose`, `panel`, `review`, `release` | the pages, in order |
 //! | `needs`, `trial` | the list of variables; what a trial run makes of them |
 //! | `study` | saved settings and answers, deliveries and their papers |
+//! | `withdrawals` | the patients who have withdrawn, and the steward's decisions on them |
 //! | `comparison`, `distribution`, `curve` | the consequences of a plan |
 //! | `inventory`, `diagram`, `reading`, `outcome`, `sample`, `phrases`, `images` | sections |
 //! | `work`, `draft`, `form` | inputs, settings and concurrent edits |
@@ -62,6 +63,7 @@ mod study;
 pub mod tools;
 mod trial;
 mod upload;
+mod withdrawals;
 mod work;
 
 use std::{
@@ -133,6 +135,8 @@ fn router(tools: Arc<dyn Tools>, options: Options) -> Router {
         .merge(comparison::routes())
         .merge(curve::routes())
         .merge(study::page::routes())
+        .merge(study::exports::routes())
+        .merge(withdrawals::routes())
         .merge(review::routes())
         .merge(release::routes())
         .merge(publication::routes())

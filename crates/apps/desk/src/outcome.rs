@@ -13,7 +13,9 @@ use crate::{
     parts::{self, Tone, mark},
     plan::effect::named_people,
     run::{Output, Run},
+    study::exports,
     tools::Failed,
+    withdrawals,
     work::Work,
 };
 
@@ -45,6 +47,12 @@ pub(crate) fn status(
 }
 
 pub(crate) fn refusal(look: &Look, work: &Work, run: &Run, failed: &Failed) -> Markup {
+    if run.lookup().is_held() {
+        return withdrawals::held_notice(look, work);
+    }
+    if failed.message.code() == exports::UNSTATED {
+        return exports::notice(look, work);
+    }
     let sheet = work.recent_sheet();
     let tables = sheet.iter().flat_map(|sheet| sheet.models());
     let mut columns = tables.flat_map(|it| it.columns.iter().map(|own| it.qualify(&own.name)));
@@ -59,6 +67,9 @@ pub(crate) fn refusal(look: &Look, work: &Work, run: &Run, failed: &Failed) -> M
             strong { (failure::title(look, failed)) }
             (failure::explained(look, failed))
             p .links {
+                @if failed.message.code() == withdrawals::HELD {
+                    a href=(work.url("/withdrawals")) { (look.say("Withdrawals", "撤回清单")) }
+                }
                 @if !look.path.ends_with("/plan") {
                     a href=(work.url("/plan")) { (look.say("See the ways out", "查看解决办法")) }
                 }
@@ -173,7 +184,10 @@ fn warnings(look: &Look, figures: &Figures) -> (Vec<String>, Vec<String>) {
     for (file, notes) in figures.review.iter().chain(&figures.notes) {
         for note in notes.iter().filter(|note| !["note", "hidden"].contains(&note.code.as_str())) {
             let text = text(note);
-            let line = format!("{file}{}{text}", look.say(": ", "："));
+            let line = match Warning::OF_THE_STUDY.contains(&note.code.as_str()) {
+                true => text.clone(),
+                false => format!("{file}{}{text}", look.say(": ", "：")),
+            };
             if figures.checklist.is_none() && Warning::ATTENTION.contains(&note.code.as_str()) {
                 urgent.push(line);
             } else if !urgent.iter().any(|warning| warning.ends_with(&text)) {

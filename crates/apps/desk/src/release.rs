@@ -22,10 +22,11 @@ use crate::{
     run::{Output, Run},
     steps,
     study::{
-        delivery,
+        delivery, exports,
         naming::{self, Naming},
         papers,
     },
+    withdrawals,
     work::Work,
 };
 
@@ -47,6 +48,10 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         let title = look.say("Creating the release", "正在生成发布包");
         return Ok(visitor.wait(&work, title, &run.job));
     };
+    let questions = [withdrawals::HELD, exports::UNSTATED];
+    if files.as_ref().is_err_and(|failed| questions.contains(&failed.message.code())) {
+        return Ok(confirm(&visitor, &work, &run).await);
+    }
     let (status, title, content) = match (files, output) {
         (Ok(files), Ok(output)) => {
             let title = if output.figures.is_draft() {
@@ -67,7 +72,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         (content)
         details .more open[status != 200] {
             summary { (look.say("Create it again", "重新生成")) }
-            form method="post" action=(work.url("/release")) { (fields(look, &run)) }
+            form method="post" action=(work.url("/release")) { (fields(look, &work, &run)) }
         }
     }))
 }
@@ -75,8 +80,15 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
     let (look, result) = (&visitor.look, run.job.outcome(PAGE_TIMEOUT).await);
     // A later delivery starts here, and must not be approved before its differences are known.
-    if result.is_none() && run.draft.inherited.is_some() {
+    if result.is_none() && (run.draft.inherited.is_some() || !run.draft.withdrawn.is_empty()) {
         return visitor.wait(work, look.say("Preparing the delivery", "正在准备交付"), &run.job);
+    }
+    match &result {
+        _ if run.lookup().is_held() => return work.redirect("/withdrawals"),
+        Some(Err(failed)) if failed.message.code() == exports::UNSTATED => {
+            return exports::ask(visitor, work, run);
+        }
+        _ => {}
     }
     let output = result.as_ref().and_then(|result| result.as_deref().ok());
     let title = if output.is_some_and(|output| output.figures.is_draft()) {
@@ -94,6 +106,12 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
                 "您的设置已被该研究保存的设置或其他标签页修改，请核对后再生成。"
             )) }
         }
+        @if output.is_some() && run.lookup().confirmation().is_some() {
+            p .notice { a href="#withdrawals" { (look.say(
+                "Check whom the new withdrawals have found, before you create the release.",
+                "生成发布包之前，请核对新增的撤回对应哪些患者。"
+            )) } }
+        }
         form #outcome method="post" {
             @if let Some(it) = output.and_then(|it| it.differences.as_ref()) { (it.render(look)) }
             (outcome::status(look, work, run, result.as_ref()))
@@ -105,7 +123,7 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
                 }
             }
         }
-        form #naming method="post" action=(work.url("/release")) { (fields(look, run)) }
+        form #naming method="post" action=(work.url("/release")) { (fields(look, work, run)) }
     })
 }
 
@@ -173,7 +191,7 @@ fn key_advice(look: &Look) -> &'static str {
     )
 }
 
-fn fields(look: &Look, run: &Run) -> Markup {
+fn fields(look: &Look, work: &Work, run: &Run) -> Markup {
     html! {
         (form::revision(run.revision))
         (naming::fields(look, &run.draft))
@@ -196,6 +214,8 @@ fn fields(look: &Look, run: &Run) -> Markup {
                 )) }
             }
         }
+        (withdrawals::confirmation(look, work, run))
+        (withdrawals::field(look))
         p { button { (look.say("Create the release", "生成发布包")) } }
     }
 }
@@ -218,6 +238,11 @@ async fn create(
     Form(fields): Form<Fields>,
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
+    // The lines are saved first, since the rest of the form may be refused.
+    let typed = fields.get("withdrawn");
+    if !typed.is_empty() {
+        work.edit_withdrawals(None, typed);
+    }
     let naming = Naming::read(&visitor, &work, &fields)?;
     let mut confirmed: Option<Draft> = None;
     let response = visitor.save(&work, &fields, "/release", |draft| {
@@ -229,6 +254,9 @@ async fn create(
     });
     if !response.status().is_redirection() {
         return Ok(response);
+    }
+    if visitor.desk.gather_withdrawals(&work) || !typed.is_empty() {
+        return Ok(work.redirect("/withdrawals"));
     }
     if let Some(draft) = confirmed.as_mut().filter(|draft| draft.has_unfitted_edits) {
         let scan = visitor.scan(&work).await?;
@@ -243,7 +271,7 @@ async fn create(
     });
     match visitor.run(&work).await? {
         Some(run) if confirmed.as_ref() == Some(&*run.draft) => {
-            run.approve(&visitor.desk.0.studies)
+            run.approve(&visitor.desk.0.studies, fields.get(withdrawals::CONFIRMATION));
         }
         _ => return Ok(work.redirect("/release?changed=1")),
     }

@@ -6,6 +6,7 @@
 use std::{
     collections::BTreeMap,
     fs,
+    hash::{DefaultHasher, Hash as _, Hasher as _},
     path::PathBuf,
     sync::{Arc, OnceLock},
 };
@@ -32,6 +33,7 @@ use crate::{
     },
     tools::Failed,
     trial::Effects,
+    withdrawals::Lookup,
     work::{Folder, Work},
 };
 
@@ -52,6 +54,7 @@ pub(crate) struct Run {
     pub(crate) effects: OnDemand<Effects>,
     /// The need for which it was refused.
     pub(crate) unmet: Arc<OnceLock<UnmetNeed>>,
+    lookup: Arc<OnceLock<Lookup>>,
     folder: Folder,
 }
 
@@ -85,6 +88,10 @@ impl Run {
             setup;
         let folder = Folder::new()?;
         let scope = IdScope { key: draft.key.clone(), study: draft.study(), stamp };
+        // Uploads have no stamp, but each has a folder of its own.
+        let mut occasion = DefaultHasher::new();
+        (&input.base, stamp, &draft.withdrawn).hash(&mut occasion);
+        let lookup = Arc::default();
         let deid = Deid {
             folder: folder.clone(),
             key: scope.key.clone(),
@@ -96,6 +103,8 @@ impl Run {
             lists_pseudonyms,
             language,
             unmet: Arc::default(),
+            occasion: occasion.finish(),
+            lookup: Arc::clone(&lookup),
         };
         fs::create_dir(deid.path(SETTINGS))?;
         deid.write_setting(Deid::PLAN, &plan.text())?;
@@ -121,6 +130,7 @@ impl Run {
             pseudonyms,
             effects: OnDemand::new(),
             unmet,
+            lookup,
             folder,
         })
     }
@@ -140,13 +150,16 @@ impl Run {
     }
 
     /// Verifies the finished output and records the delivery, whether or not a page is open.
-    pub(crate) fn approve(&self, studies: &Studies) {
+    /// New withdrawals stop that, unless they have the steward's [`Lookup::confirmation`].
+    pub(crate) fn approve(&self, studies: &Studies, confirmation: &str) {
+        let (lookup, confirmation) = (Arc::clone(&self.lookup), confirmation.to_owned());
         let (studies, draft) = (studies.clone(), Arc::clone(&self.draft));
         let (job, folder) = (Arc::clone(&self.job), self.folder.clone());
         let (key, choices) = (folder.aside().join(&self.scope.key), self.path(TRIAL_CHOICES));
         self.release.get_or_init(|| {
             Job::start(async move {
                 let is_draft = job.finished().await?.figures.is_draft();
+                lookup.get().ok_or_else(Failed::stopped)?.check(&confirmation)?;
                 let written = folder.aside();
                 backend::verify(&folder.aside()).await?;
                 library::spawn(move |_| {
@@ -166,6 +179,15 @@ impl Run {
                 Ok(list(&folder.aside().join("release")))
             })
         });
+    }
+
+    /// Whom the withdrawals have found; nobody while the run has not searched.
+    pub(crate) fn lookup(&self) -> &Lookup {
+        self.lookup.get().unwrap_or(Lookup::EMPTY)
+    }
+
+    pub(crate) fn is_delivered(&self) -> bool {
+        self.release.get().and_then(Job::succeeded) == Some(true)
     }
 
     pub(crate) fn is_busy(&self) -> bool {

@@ -8,9 +8,9 @@ use std::{
 
 use axum::{
     Form, Router,
-    extract::{DefaultBodyLimit, Multipart, Path as At, Request, State, multipart::Field},
+    extract::{DefaultBodyLimit, Multipart, Path as At, Request, multipart::Field},
     middleware::Next,
-    response::{Redirect, Response},
+    response::{IntoResponse as _, Redirect, Response},
     routing::{get, post},
 };
 use maud::{Markup, html};
@@ -25,11 +25,13 @@ use super::{
     draft::Draft,
     failure::FailurePage,
     files::{files_under, size},
+    form::Fields,
     job::Job,
     parts::{self, Tone, mark},
     publication::Publication,
     study,
     tools::Failed,
+    withdrawals,
     work::{self, Folder, Work},
 };
 
@@ -348,15 +350,24 @@ impl Visitor {
         let (studies, state) = (self.desk.0.studies.clone(), Mutex::new(state));
         let work = Arc::new(Work { id, names, bytes, inputs, folder, studies, state });
         self.desk.works(|works| works.insert(id, Arc::clone(&work)));
+        if work.draft().1.inherited.is_some() {
+            self.desk.gather_withdrawals(&work);
+        }
         Ok((work, Redirect::to(&format!("/data/{id}{page}"))))
     }
 }
 
-async fn remove(State(desk): State<Desk>, At(id): At<u64>) -> Redirect {
-    if let Some(work) = desk.works(|works| works.remove(&id)) {
-        desk.0.studies.forget_work(&work.draft().1);
+async fn remove(visitor: Visitor, At(id): At<u64>, Form(fields): Form<Fields>) -> Response {
+    if let Ok(work) = visitor.work(id) {
+        let (revision, draft) = work.draft();
+        let is_agreed = fields.get("discard").parse() == Ok(revision);
+        if let Some(list) = work.unrecorded_withdrawals().filter(|_| !is_agreed) {
+            return withdrawals::ask_to_discard(&visitor, &work, &list);
+        }
+        visitor.desk.works(|works| works.remove(&id));
+        visitor.desk.0.studies.forget_work(&draft);
     }
-    Redirect::to("/")
+    Redirect::to("/").into_response()
 }
 
 async fn stop(visitor: Visitor, At(id): At<u64>) -> Result<Redirect, FailurePage> {

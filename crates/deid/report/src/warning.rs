@@ -94,6 +94,9 @@ impl Warning {
     pub const STUDY_FOLLOWED: &str = "study-followed";
     /// The code of the note on how a delivery relates to the earlier ones.
     pub const DELIVERY: &str = "delivery";
+    /// The codes of the warnings on a study and its deliveries, which concern no single file.
+    pub const OF_THE_STUDY: [&str; 4] =
+        [Self::STUDY_DIFFERS, Self::STUDY_RECORD, Self::STUDY_FOLLOWED, Self::DELIVERY];
 
     /// The code of the note on what a study's list and calendar did.
     pub const NEEDS_FOLLOWED: &str = "needs-followed";
@@ -138,7 +141,7 @@ impl Warning {
                 | "needs"
                 | Self::NEEDS_FOLLOWED
                 | "patient-groups"
-        )
+        ) && !Self::OF_THE_STUDY.contains(&self.code)
     }
 
     /// Whether the warning says whom the figures count. They can't be understood without it.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::num::NonZeroUsize;
+use std::num::{NonZeroU64, NonZeroUsize};
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -26,6 +26,7 @@ use serde_json::json;
 use super::{CROSSWALK, Deid, Input, REFUSED_REPORT, SETTINGS, STEWARD_REPORT, TRIAL_CHOICES};
 use crate::{
     draft::Draft, figures::Figures, phrases::Tally, run::Output, scan::Scan, tools::Failed,
+    withdrawals::Lookup,
 };
 
 /// Reads the input of a run, and releases nothing.
@@ -114,6 +115,8 @@ pub(super) fn deidentify(
     };
     let out = deid.path("release");
     let outcome = dataset::deidentify_and_approve(&request, &out, true, &job, &mut |_, _| Ok(()));
+    let failure = outcome.as_ref().err().map(|error| input.failure(error));
+    deid.lookup.get_or_init(|| Lookup::new(deid.occasion, run.withdrawals(), failure.as_ref()));
     if let Some(need) = request
         .study
         .unmet_needs()
@@ -168,6 +171,8 @@ fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
         recipient_name: deid.recipient.clone(),
         purpose: deid.purpose.clone(),
         exports: deid.exports,
+        // The steward settles each open line of the record, so the list must replace none.
+        occasion: NonZeroU64::new(deid.occasion),
         ..RunOptions::default()
     };
     if let Some(path) = deid.setting(Deid::WITHDRAWN) {

@@ -13,7 +13,7 @@ use medveil_words::Language;
 
 pub(crate) use self::library::CancelOnDrop;
 use crate::tools::Failed;
-use crate::{reading::Reading, run::Output, scan::Scan, work::Folder};
+use crate::{reading::Reading, run::Output, scan::Scan, withdrawals::Lookup, work::Folder};
 
 /// Files to read.
 #[derive(Clone)]
@@ -52,6 +52,10 @@ pub(crate) struct Deid {
     pub(crate) language: Language,
     /// Receives the need for which the run is refused.
     pub(crate) unmet: Arc<OnceLock<UnmetNeed>>,
+    /// Stands for the export and the list of withdrawals.
+    pub(crate) occasion: u64,
+    /// Receives whom the withdrawals have found, even if the run fails.
+    pub(crate) lookup: Arc<OnceLock<Lookup>>,
 }
 
 /// A flag of `medveil deid`, and the name of its file in [`SETTINGS`].

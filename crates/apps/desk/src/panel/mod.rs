@@ -29,6 +29,7 @@ use crate::{
     run::Run,
     scan::Scan,
     steps,
+    study::exports,
     tools::Failed,
     trial::Trial,
     work::Work,
@@ -108,6 +109,9 @@ fn status(
             }
         } };
     };
+    if trial.run.lookup().is_held() || failed.message.code() == exports::UNSTATED {
+        return outcome::refusal(look, work, &trial.run, failed);
+    }
     let mut ways = offer.map(|offer| ways_out::obstacles(look, offer, scan)).unwrap_or_default();
     ways.extend(trial.run.unmet.get().map(|unmet| ways_out::conflict(look, unmet, &trial.run)));
     if ways.is_empty() {
@@ -161,12 +165,18 @@ fn way_on(look: &Look, work: &Work, trial: &Trial) -> Markup {
     let is_ready = trial.output().is_some_and(|output| {
         !output.figures.is_draft() && output.differences.is_none() && output.images.is_empty()
     });
+    let is_ready = is_ready && trial.run.lookup().confirmation().is_none();
     html! { form #onward .next method="post" action=(work.url("/release")) {
         (form::revision(trial.run.revision))
         @if is_ready && trial.run.release.get().is_none() {
             button { (look.say("Create the release", "生成发布包")) }
         } @else if trial.output().is_some() {
             a .button href=(work.url("/release")) { (look.say("Continue", "下一步")) }
+        }
+        @if trial.output().is_some() {
+            a .button.quiet href=(work.url("/withdrawals")) {
+                (look.say("Enter withdrawals", "填写撤回清单"))
+            }
         }
     } }
 }

@@ -6,6 +6,7 @@
 
 pub(crate) mod archive;
 pub(crate) mod delivery;
+pub(crate) mod exports;
 mod kept_uploads;
 pub(crate) mod naming;
 pub(crate) mod page;

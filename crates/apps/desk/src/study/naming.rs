@@ -7,6 +7,7 @@ use medveil_deid_core::delivery::Exports;
 use medveil_errors::phrase;
 use medveil_web::Look;
 
+use super::exports;
 use crate::{
     Visitor, draft::Draft, failure::FailurePage, form::Fields, release::place, tools::Failed,
     work::Work,
@@ -29,44 +30,30 @@ pub(crate) fn fields(look: &Look, draft: &Draft) -> Markup {
                 input name="purpose" maxlength="500" value=(draft.purpose);
             }
         }
-        @if draft.inherited.is_some() { (delivery_fields(look, draft)) } @else {
+        @if draft.inherited.is_some() { (exports_field(look, draft)) } @else {
             details .more {
                 summary { (look.say("Later deliveries", "后续交付")) }
-                (delivery_fields(look, draft))
+                (exports_field(look, draft))
             }
         }
     }
 }
 
-/// The fields that decide whom the recipient must delete.
-fn delivery_fields(look: &Look, draft: &Draft) -> Markup {
-    let choices = [
-        (Exports::Complete, look.say("All patients of the study", "本研究的全部患者")),
-        (Exports::Increments, look.say("Only new records", "仅新增的记录")),
-    ];
-    html! { div .fields {
-        label .field {
-            (look.say("Each export holds", "每次导出的范围"))
-            select name="exports" {
-                @if draft.exports.is_none() {
-                    option value="" { (look.say("Not stated", "未说明")) }
-                }
-                @for (kind, title) in choices {
-                    option value=(kind.name()) selected[draft.exports == Some(kind)] { (title) }
+fn exports_field(look: &Look, draft: &Draft) -> Markup {
+    html! { label .field {
+        (look.say("Each export holds", "每次导出的范围"))
+        select name="exports" {
+            @if draft.exports.is_none() { option value="" { (look.say("Not stated", "未说明")) } }
+            @for kind in Exports::ALL {
+                option value=(kind.name()) selected[draft.exports == Some(kind)] {
+                    (exports::title(look, kind))
                 }
             }
-            small { (look.say(
-                "Missing patients are listed for deletion only if exports hold all patients.",
-                "仅当每次导出全部患者时，缺失的患者才会列入删除清单。"
-            )) }
         }
-        @if draft.inherited.is_some() || !draft.withdrawn.is_empty() {
-            label .field {
-                (look.say("Patients who have withdrawn", "已撤回同意的患者"))
-                textarea name="withdrawn" rows="2" { (draft.withdrawn) }
-                small { (look.say("One patient number per line.", "每行一个患者编号。")) }
-            }
-        }
+        small { (look.say(
+            "Missing patients are listed for deletion only if exports hold all patients.",
+            "仅当每次导出全部患者时，缺失的患者才会列入删除清单。"
+        )) }
     } }
 }
 
@@ -117,11 +104,7 @@ fn rename(draft: &mut Draft, fields: &Fields) {
         (draft.key, draft.inherited) = (place(key), None);
     }
     draft.exports = Exports::from_name(fields.get("exports")).or(draft.exports);
-    for (name, value) in [
-        ("recipient", &mut draft.recipient),
-        ("purpose", &mut draft.purpose),
-        ("withdrawn", &mut draft.withdrawn),
-    ] {
+    for (name, value) in [("recipient", &mut draft.recipient), ("purpose", &mut draft.purpose)] {
         if let Some(typed) = fields.find(name) {
             typed.trim().clone_into(value);
         }

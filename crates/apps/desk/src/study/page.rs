@@ -7,7 +7,9 @@ use medveil_run::Delivery;
 use medveil_web::Look;
 
 use super::{Study, delivery, papers};
-use crate::{Desk, Visitor, draft::Draft, failure::FailurePage, parts, purpose, upload};
+use crate::{
+    Desk, Visitor, draft::Draft, failure::FailurePage, parts, purpose, upload, withdrawals,
+};
 
 pub(crate) fn routes() -> Router<Desk> {
     Router::new()
@@ -70,6 +72,7 @@ async fn show(visitor: Visitor, Path(id): Path<String>) -> Result<Response, Fail
         }
         (upload::forms(look, &format!("?study={}", study.id)))
         @if !study.deliveries.is_empty() { (deliveries(look, &study)) }
+        (withdrawals::of_study(&visitor, &study.settings))
         (papers::of_study(&visitor, &study.id))
     }))
 }
