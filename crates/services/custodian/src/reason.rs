@@ -134,6 +134,12 @@ pub enum Reason {
     /// The release to open has been destroyed.
     #[error("the release has been destroyed")]
     Destroyed,
+    /// A restore has lost a state of the consent register, which has grown past it since.
+    #[error("batch {batch} of the consent register is lost, and no import can bring it back")]
+    DecisionsLost {
+        /// The number of the batch.
+        batch: u64,
+    },
     /// The plan asks for pseudonyms of the consortium, which this release cannot have.
     #[error("the patients cannot be linked: {fault}")]
     LinkageUnfit {
@@ -173,6 +179,7 @@ impl Reason {
             Reason::Ledger { .. } => "custodian.ledger",
             Reason::NotGranted { .. } => "custodian.not_granted",
             Reason::Destroyed => "custodian.destroyed",
+            Reason::DecisionsLost { .. } => "custodian.decisions_lost",
             Reason::LinkageUnfit { .. } => "custodian.linkage_unfit",
             Reason::LinkageWaits { .. } => "custodian.linkage_waits",
         }

@@ -42,6 +42,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.recover_links()?;
         self.review_refusals()?;
         self.recover_releases()?;
+        self.settle_lost_orders()?;
         self.renew_releases()?;
         // A release that was posted just before a crash may be destroyed in this turn.
         let mut failed = self.index_releases().err();
@@ -168,6 +169,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             JobKind::Destroy => self.destroy(ReleaseId(job.id)),
         };
         let (id, version) = (Digest(job.id), job.version);
+        let told = self.stops.causes.remove(&(job.kind, id, version));
         match done {
             Ok(()) => {
                 job.ended = Some("done".into());
@@ -180,7 +182,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 // After a crash, the end of the grant must not replace the reason that caused it.
                 let is_explained = job.kind == JobKind::Release
                     && self.grant_failed_recently(Progress::of(&job)?.request)?;
-                if job.waits.as_ref() != Some(&name) && !is_explained {
+                // All holds share one name, and one of them may have followed another.
+                let mut is_new = job.waits.as_ref() != Some(&name);
+                if matches!(reason, Reason::Held { .. }) {
+                    is_new |= told.as_deref() != Some(reason.code()) && self.may_act()?;
+                    self.stops.causes.insert((job.kind, id, version), reason.code().to_owned());
+                }
+                if is_new && !is_explained {
                     tracing::warn!(job = ?job.kind, %id, version, reason = name, "{reason}");
                     self.record(&job, &reason)?;
                 }

@@ -5,6 +5,7 @@
 //! | waits, as under a freeze | to delete the patients, ahead of that delivery |
 //! | waits, and they cannot be named or the rules lack that order | to destroy, after a week |
 //! | can never be made | to destroy the release at once |
+//! | follows an order to delete whose patients an accepted loss has taken | the same |
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +16,7 @@ use medveil_ledger::state::project::Deliveries;
 use medveil_ledger::state::register::Register;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::terms::OnWithdrawal;
-use medveil_ledger::{DatasetId, ObjectRef, Outcome, ReleaseId, Versioned};
+use medveil_ledger::{DatasetId, Digest, ObjectRef, Outcome, ReleaseId, Versioned};
 
 use super::withdrawn::History;
 use crate::custodian::Custodian;
@@ -25,7 +26,7 @@ use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, latest};
 use crate::progress::Progress;
 use crate::retry;
-use crate::store::Job;
+use crate::store::{Job, JobKind};
 use crate::vault::Vault;
 
 /// How long a withdrawal may stay untold. A destruction cannot be undone, so a steward has this
@@ -39,6 +40,8 @@ pub(crate) struct Stops {
     examined: BTreeMap<ReleaseId, Examined>,
     /// The height from which a refused order is tried again.
     retry_at: u64,
+    /// For each job that is held, the cause that was last told.
+    pub(crate) causes: BTreeMap<(JobKind, Digest, u64), String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -85,6 +88,30 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
+    /// Destroys the releases with an order ahead of a delivery, if the steward has accepted the
+    /// loss of every refusal behind it. That delivery would keep the patients, with an empty list.
+    pub(crate) fn settle_lost_orders(&mut self) -> Result<(), CustodianError> {
+        for (id, version) in self.store.posted()? {
+            let deliveries = latest::<Deliveries>(&self.ledger, &id)?;
+            if deliveries.is_none_or(|found| !found.value.deletions.contains_key(&(version + 1)))
+                || !History::new(&self.store.db, id).leavers(version)?.is_empty()
+            {
+                continue;
+            }
+            let posted = self.undestroyed(id)?.filter(|posted| posted.version == version);
+            let Some(posted) = posted else { continue };
+            let Some(grant) = self.grant_of(&posted)? else { continue };
+            if self.has_accepted_loss_since(posted.value.figures.cohort_at)?
+                && self.note_leavers(posted.value.dataset, (id, version), &grant)?
+                && History::new(&self.store.db, id).leavers(version)?.is_empty()
+            {
+                tracing::warn!(release = %id, "the patients of an order to delete are lost");
+                self.order(ObjectRef::release(id), DestructionCause::Owner)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Whether a deletion is ordered and not attested, and a restore has lost whom it concerns.
     fn has_unnamed_deletions(&self, id: ReleaseId, version: u64) -> Result<bool, CustodianError> {
         let deliveries = latest::<Deliveries>(&self.ledger, &id)?;
@@ -125,18 +152,19 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// Stores the patients of a version who are known to consent no longer.
+    /// Stores the patients of a version who are known to consent no longer. Returns whether their
+    /// consents could be read.
     fn note_leavers(
         &mut self,
         dataset: DatasetId,
         (id, version): (ReleaseId, u64),
         grant: &Grant,
-    ) -> Result<(), CustodianError> {
+    ) -> Result<bool, CustodianError> {
         let register = latest::<Register>(&self.ledger, &self.ledger.organisation())?;
         let register = register.map_or(0, |register| register.version);
         let now = Examined { version, changed_at: self.last_change(grant)?, register };
         if self.stops.examined.get(&id) == Some(&now) {
-            return Ok(());
+            return Ok(true);
         }
 
         let members = self.store.members(id, version)?;
@@ -145,12 +173,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             match self.consenting(dataset, &rows, grant, self.ledger.tip()?) {
                 Ok(admitted) => &members - &admitted,
                 // The node is degraded, and the next turn tries again.
-                Err(JobError::Reason(_)) => return Ok(()),
+                Err(JobError::Reason(_)) => return Ok(false),
                 Err(JobError::Error(error)) => return Err(error),
             };
         History::new(&self.store.db, id).add_leavers(version, &leavers)?;
         self.stops.examined.insert(id, now);
-        Ok(())
+        Ok(true)
     }
 
     /// Whether the delivery after a posted one cannot be made, even without new data.

@@ -241,7 +241,7 @@ impl<'a> History<'a> {
         self.exists("SELECT 1 FROM alias WHERE release = ?1 AND version > ?2", 0)
     }
 
-    fn leavers(&self, version: u64) -> Result<BTreeSet<String>, StoreError> {
+    pub(super) fn leavers(&self, version: u64) -> Result<BTreeSet<String>, StoreError> {
         let sql = "SELECT patient FROM leaver WHERE release = ?1 AND version = ?2";
         self.texts(sql, params![self.release, integer(version)])
     }

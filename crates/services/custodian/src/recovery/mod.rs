@@ -4,6 +4,7 @@
 //! releases from the ledger's events, and compares them with its database in every turn.
 
 mod links;
+mod lost_batches;
 mod releases;
 
 use std::collections::BTreeMap;

@@ -3,11 +3,17 @@
 //!
 //! Another engine's release may not come out the same. Its patients and their pseudonyms are then
 //! recovered without it, and the next delivery takes its place.
+//!
+//! If the consent register has lost the batch by which a release was made, the next one that it has
+//! may give the same patients. Otherwise nobody can say whom the recipient must delete, and once
+//! the steward has accepted the loss, the release is destroyed.
+
+use std::collections::BTreeSet;
 
 use medveil_deid_core::plan::Plan;
 use medveil_ledger::state::challenge::Challenge;
 use medveil_ledger::state::contract::Contract;
-use medveil_ledger::state::destruction::Destruction;
+use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::{Request, RequestStatus, Subject};
 use medveil_ledger::{
@@ -18,6 +24,7 @@ use rusqlite::params;
 
 use super::{LOST, held};
 use crate::custodian::Custodian;
+use crate::eligibility::Eligibility;
 use crate::error::{CustodianError, JobError};
 use crate::files::remove;
 use crate::grant::Grant;
@@ -37,8 +44,17 @@ use crate::vault::Vault;
 /// A version that could not be rebuilt.
 pub(super) struct Lost {
     tried_at: u64,
+    circumstances: Circumstances,
     source: (DatasetId, u64),
     recipient: OrganisationId,
+}
+
+/// What a steward changes to settle a lost version. A change is a reason to try again at once.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Circumstances {
+    batch: Option<u64>,
+    lacks_decisions: bool,
+    is_destroyed: bool,
 }
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
@@ -48,7 +64,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let Some(posted) = version::<Release>(&self.ledger, &id, number)? else { continue };
             let Release { dataset, figures, .. } = &posted.value;
             let tried_at = self.ledger.tip()?.height;
+            let circumstances = Circumstances {
+                batch: self.posted_register()?.map(|posted| posted.version),
+                lacks_decisions: self.recovery.lacks_decisions,
+                is_destroyed: self.is_destroyed(id)?,
+            };
             let lost = self.recovery.lost.get(&(id, number));
+            let lost = lost.filter(|lost| lost.circumstances == circumstances);
             if !self.datasets.contains_key(dataset)
                 || !retry::is_due(&self.ledger, lost.map_or(0, |lost| retry::after(lost.tried_at)))?
             {
@@ -57,19 +79,22 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             // A release outside custody was posted by another program.
             if figures.custody.is_some() && !self.is_here(id, &posted)? {
                 let Some(grant) = self.grant_of(&posted)? else { continue };
-                let is_destroyed =
-                    latest::<Destruction>(&self.ledger, &ObjectRef::release(id))?.is_some();
-                match self.rebuild(id, &posted, &grant, is_destroyed) {
+                match self.rebuild(id, &posted, &grant, circumstances.is_destroyed) {
                     Ok(()) => tracing::info!(release = %id, version = number, "release recovered"),
                     Err(JobError::Error(error)) => return Err(error),
                     Err(JobError::Reason(reason)) => {
                         tracing::warn!(release = %id, %reason, "cannot rebuild a release");
-                        if !is_destroyed {
+                        if matches!(reason, Reason::DecisionsLost { .. })
+                            && !circumstances.is_destroyed
+                            && self.has_accepted_loss_since(figures.cohort_at)?
+                        {
+                            self.order(ObjectRef::release(id), DestructionCause::Owner)?;
+                        }
+                        if !self.is_destroyed(id)? {
                             let source = (*dataset, figures.dataset_version);
                             let recipient = grant.request.organisation;
-                            self.recovery
-                                .lost
-                                .insert((id, number), Lost { tried_at, source, recipient });
+                            let lost = Lost { tried_at, circumstances, source, recipient };
+                            self.recovery.lost.insert((id, number), lost);
                             continue;
                         }
                     }
@@ -115,6 +140,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The versions of datasets from which releases must still be rebuilt.
     pub(crate) fn sources_of_lost(&self) -> impl Iterator<Item = (DatasetId, u64)> {
         self.recovery.lost.values().map(|lost| lost.source)
+    }
+
+    fn is_destroyed(&self, id: ReleaseId) -> Result<bool, CustodianError> {
+        Ok(latest::<Destruction>(&self.ledger, &ObjectRef::release(id))?.is_some())
     }
 
     /// Whether the folder has the list and the files of a posted version.
@@ -298,8 +327,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             && !self.store.members(id, number)?.is_subset(&history.named_patients()?))
     }
 
-    /// Selects the patients again. Without the release's version of the source, the latest one
-    /// serves if it gives as many patients.
+    /// Selects the patients of a version again, and stores them.
     fn rebuild_members(
         &mut self,
         id: ReleaseId,
@@ -307,12 +335,73 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         grant: &Grant,
     ) -> Result<(), JobError> {
         let Release { dataset, figures, .. } = &posted.value;
+        let height = figures.cohort_at;
+        let time_ms = self.ledger.time_ms(height).map_err(|_| held("node.history_missing"))?;
+        let tip = Tip { height, time_ms };
+        let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
+        if let Some(batch) = rule.register(&self.ledger)?
+            && let Some(height) = self.successor_of_lost(&batch)?
+        {
+            return match self.prove_members(posted, grant, Tip { height, time_ms })? {
+                true => Ok(self.store.set_posted(id, posted.version)?),
+                false => Err(Reason::DecisionsLost { batch: batch.version }.into()),
+            };
+        }
+
+        let patients = self.select_as_posted(id, posted, grant, tip)?;
+        if patients.len() as u64 != figures.patients {
+            let fault = format!("version {} or links to it are missing", figures.dataset_version);
+            return Err(Reason::Source { fault }.into());
+        }
+        let given = Given { release: id, version: posted.version, patients };
+        self.store.set_members(&given, dataset.0, grant.request.organisation)?;
+        Ok(self.store.set_posted(id, posted.version)?)
+    }
+
+    /// Whether the consents of a later height give the patients of a version, who are then stored.
+    /// Their number proves nothing, since one refusal may be lost and another new.
+    fn prove_members(
+        &mut self,
+        posted: &Versioned<Release>,
+        grant: &Grant,
+        tip: Tip,
+    ) -> Result<bool, JobError> {
+        // The files of another engine may not come out the same, and so must not be replaced.
+        if !is_repeated(&posted.value.figures.engine) {
+            return Ok(false);
+        }
+        let (id, version) = delivery_id(posted);
+        let patients = self.select_as_posted(id, posted, grant, tip)?;
+        if patients.len() as u64 != posted.value.figures.patients {
+            return Ok(false);
+        }
+        let given = Given { release: id, version, patients };
+        self.store.set_members(&given, posted.value.dataset.0, grant.request.organisation)?;
+        match self.repeat(posted, grant, false) {
+            Ok(()) => {
+                self.remove_version((id, version))?;
+                self.store.remove_frozen_labels((id, version))?;
+                Ok(true)
+            }
+            Err(JobError::Reason(reason)) if !reason.may_pass() => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The patients whom the consents at `tip` give. Without the release's version of the source,
+    /// the latest one serves.
+    fn select_as_posted(
+        &mut self,
+        id: ReleaseId,
+        posted: &Versioned<Release>,
+        grant: &Grant,
+        tip: Tip,
+    ) -> Result<BTreeSet<String>, JobError> {
+        let Release { dataset, figures, .. } = &posted.value;
         let (source_version, mut source) = self
             .open_version(*dataset, figures.dataset_version)
             .map(|source| (figures.dataset_version, source))
             .or_else(|_| self.current(*dataset))?;
-        let height = figures.cohort_at;
-        let time_ms = self.ledger.time_ms(height).map_err(|_| held("node.history_missing"))?;
         let selection = self.selection(posted.value.request, &grant.request.ask)?;
         let version = (*dataset, source_version);
         self.amend_for_selection(
@@ -329,7 +418,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             source: &source,
             grant,
             selection: selection.as_ref(),
-            tip: Tip { height, time_ms },
+            tip,
         };
         let mut patients = self.members(&draft)?.selected;
         let request = posted.value.request;
@@ -341,13 +430,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if posted.version > 1 && patients.len() as u64 > figures.patients {
             patients = &patients & &self.store.members(id, posted.version - 1)?;
         }
-        if patients.len() as u64 != figures.patients {
-            let fault = format!("version {} or links to it are missing", figures.dataset_version);
-            return Err(Reason::Source { fault }.into());
-        }
-        let given = Given { release: id, version: posted.version, patients };
-        self.store.set_members(&given, dataset.0, grant.request.organisation)?;
-        Ok(self.store.set_posted(id, posted.version)?)
+        Ok(patients)
     }
 
     /// Whether a version is the latest, or has a challenge without a verdict.

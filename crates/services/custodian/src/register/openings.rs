@@ -82,7 +82,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 // An earlier batch can only excuse an omission, so its loss stops no answer. A
                 // later one may hold a withdrawal.
                 Err(_) if height < cohort_at => continue,
-                Err(error) => return Err(hold(error).into()),
+                Err(error) => {
+                    self.check_batch_kept(&register)?;
+                    return Err(hold(error).into());
+                }
             };
             for patient in patients {
                 let (entry, _) = view.entry(&issuer.id(patient)).map_err(hold)?;

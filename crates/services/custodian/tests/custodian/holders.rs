@@ -38,7 +38,7 @@ fn wait_days(world: &World, days: u64) {
     turns(world);
 }
 
-fn cause(world: &World, request: RequestId) -> Option<DestructionCause> {
+pub fn cause(world: &World, request: RequestId) -> Option<DestructionCause> {
     let object = ObjectRef::release(world.release_id(request));
     world.chain().latest::<Destruction>(&object).map(|order| order.value.cause)
 }
@@ -52,12 +52,12 @@ pub fn pseudonyms(world: &World, request: RequestId, version: u64) -> BTreeSet<S
     world.released(request, version).into_iter().map(|mut row| row.remove(0)).collect()
 }
 
-fn open_deletions(world: &World, request: RequestId) -> Vec<u64> {
+pub fn open_deletions(world: &World, request: RequestId) -> Vec<u64> {
     let found = world.chain().latest::<Deliveries>(&world.release_id(request));
     found.into_iter().flat_map(|found| found.value.deletions.into_keys()).collect()
 }
 
-fn stand(world: &World, request: RequestId, standing: Standing) {
+pub fn stand(world: &World, request: RequestId, standing: Standing) {
     let contract = world.chain().decided(request).ask.contract;
     world.chain().apply_action(&key(HOSPITAL), ContractSetStanding { contract, standing });
 }

@@ -8,6 +8,7 @@
     reason = "these are tests"
 )]
 
+mod accepted_loss;
 mod anchors;
 mod association;
 mod audits;
