@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use medveil_jobs::joint::Hospital;
 use medveil_ledger::RequestId;
 
+use crate::joint::Pauses;
+
 /// The state of jobs that a custodian keeps between turns. It can do without all of it.
 #[derive(Default)]
 pub(crate) struct Memory {
@@ -23,6 +25,9 @@ pub(crate) struct Running {
     pub(crate) awaiting_since_ms: Option<u64>,
     /// Nothing is tried before this time.
     pub(crate) not_before_ms: u64,
+    pub(crate) pauses: Pauses,
+    /// The revision of the review of refusals at which the patients were last found in order.
+    pub(crate) reviewed: Option<u64>,
     /// The selected records, with their attempt.
     pub(crate) hospital: Option<(u32, Hospital)>,
 }

@@ -7,6 +7,7 @@
 //!  join      copy the records of consenting patients, make keys       --> job.join
 //!  share     open the combiner's call, seal the masked sums to it     --> job.share
 //!  combine   open and add the shares; seal the next call or an answer --> job.combine
+//!  pause     say that a hold may concern its patients, or no longer   --> audit.notarise
 //!  wait      name a hospital that is late                             --> job.drop
 //!  destroy   remove copy, keys and messages                           --> destruction.attest
 //! ```
@@ -17,6 +18,7 @@
 //! | `folder` | the working data of a job, and the messages that a node hands out |
 //! | `join` | the terms and keys of an attempt |
 //! | `records` | the copy of consenting patients' records, and what a query may read of it |
+//! | `confirmation`, `pause` | changes of consents and holds while a job runs |
 //! | `rounds` | shares and their sum |
 //! | `review` | doubted answers, which people release or refuse |
 //! | `history` | the noise key, and what each recipient has asked and been told |
@@ -33,6 +35,7 @@ mod genotypes;
 mod history;
 mod join;
 mod parcel;
+mod pause;
 mod records;
 mod review;
 mod rounds;
@@ -54,6 +57,7 @@ use crate::grant::Grant;
 use crate::interrupt::{Interrupt, Point};
 use crate::joint_memory::Running;
 use crate::ledger::{Ledger, LedgerError, latest};
+use crate::reason::Reason;
 use crate::vault::Vault;
 
 pub use case::strength;
@@ -61,6 +65,7 @@ pub(crate) use folder::JobFolder;
 pub use folder::message_file;
 pub use history::small_selections;
 pub use parcel::{Parcel, ParcelError};
+pub use pause::Pauses;
 pub use review::held_answer;
 pub use seal::{MAX_MESSAGE, message_digest};
 pub use sums::SumRequest;
@@ -89,6 +94,8 @@ enum Stop {
     Blame(OrganisationId),
     /// The source is being changed.
     Later,
+    /// A hold may concern its patients.
+    OnHold(Reason),
     Error(CustodianError),
 }
 
@@ -187,13 +194,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         now_ms: u64,
     ) -> Result<Option<Action>, CustodianError> {
         let (job, own) = (&part.job, self.ledger.organisation());
+        running.pauses.update(&self.ledger, part.id)?;
+        if let Some(notice) = self.check_patients(part, running)? {
+            return Ok(Some(notice));
+        }
+        if !running.pauses.hospitals(job).is_empty() {
+            // Afterwards, everybody has the whole time again.
+            (running.free_since_ms, running.awaiting_since_ms) = (None, None);
+            return Ok(None);
+        }
+
         let awaited = job.awaited();
         let step_timeout_ms = u64::from(job.rules.patience_s) * 1000;
         let free_since_ms = *running.free_since_ms.get_or_insert(now_ms);
         let mut due_ms = job.due_ms.unwrap_or(u64::MAX).max(free_since_ms + step_timeout_ms);
-        if let Some(confirmation) = self.confirm(part)? {
-            return Ok(Some(confirmation.into()));
-        }
         if job.combiner == Some(own) && job.has_all_shares() && self.awaits_confirmation(part)? {
             if now_ms < *running.awaiting_since_ms.get_or_insert(now_ms) + step_timeout_ms / 2 {
                 return Ok(None);
@@ -235,6 +249,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 running.not_before_ms = now_ms + RETRY_MS.min(step_timeout_ms / 4);
                 None
             }
+            Err(Stop::OnHold(reason)) => Some(part.pausing(&reason)),
             Err(Stop::Error(error)) => return Err(error),
         })
     }

@@ -35,6 +35,7 @@ impl Part {
     fn source_fault(&self, error: impl Into<JobError>) -> Stop {
         let reason = match error.into() {
             JobError::Error(error) => return Stop::Error(error),
+            JobError::Reason(reason @ Reason::Held { .. }) => return Stop::OnHold(reason),
             JobError::Reason(reason) => reason,
         };
         tracing::warn!(job = %self.id, reason = reason.name(), "{reason}");
@@ -56,16 +57,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let patients = patients.map_err(|error| part.source_fault(error))?;
         let tip = self.ledger.tip()?;
         self.review_for_selection()?;
-        let members = self
-            .consenting(id, &patients.distinct(), &part.grant, tip)
-            .and_then(|members| self.check_holds(id, &part.grant, tip, &members).map(|()| members))
+        let members = self.consenting(id, &patients.distinct(), &part.grant, tip);
+        let members = members.map_err(|error| part.source_fault(error))?;
+        // A pause lasts as long as a hold concerns these patients, so they are noted first.
+        part.note_patients(&members)?;
+        self.check_holds(id, &part.grant, tip, &members)
             .map_err(|error| part.source_fault(error))?;
         if (members.len() as u64) < u64::from(part.grant.obligations.min_cohort) {
             return Err(Stop::Leave(JobFault::FewPatients));
         }
         let folder = part.file(TABLES);
         make_private(&folder)?;
-        part.note_patients(&members)?;
         let (settings, _) = self.dataset(id).map_err(|error| part.source_fault(error))?;
         if let Place::Folder(source) = &settings.path
             && source.is_dir()

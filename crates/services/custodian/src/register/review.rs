@@ -68,6 +68,8 @@ pub(crate) struct Review {
     has_failed: bool,
     /// Whether it serves a preview, and so stores and posts nothing.
     is_read_only: bool,
+    /// Grows whenever the holds or the persons of refusals may have changed.
+    pub(crate) revision: u64,
 }
 
 /// Everything, apart from the register, whose change requires matching the ids again.
@@ -156,6 +158,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(crate) fn review_refusals(&mut self) -> Result<(), CustodianError> {
         self.store.compare_anchors(&self.ledger, self.ledger.organisation())?;
         let reviewed = self.try_review();
+        self.review.revision += u64::from(self.review.has_failed != reviewed.is_err());
         self.review.has_failed = reviewed.is_err();
         match reviewed {
             Err(RegisterError::Custodian(error)) => return Err(error),
@@ -315,6 +318,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.review.comparison = is_indexed.then(|| (inputs.index.clone(), comparison));
             self.review.has_gaps |= !is_indexed;
             self.review.matched = Some(inputs);
+            self.review.revision += 1;
         }
         database.map_or(Ok(()), |database| self.record_amendments(&database))
     }
@@ -369,7 +373,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let batch = database.last_batch(posted)?.map_or(0, |last| last.batch);
         if batch < self.review.batch {
             // The register was restored from a backup.
-            self.review = Review { is_read_only: self.review.is_read_only, ..Review::default() };
+            let Review { is_read_only, revision, .. } = self.review;
+            self.review = Review { is_read_only, revision, ..Review::default() };
             self.update_index(Some(database))?;
         }
         if batch == self.review.batch {
@@ -425,6 +430,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         self.review.batch = batch;
+        self.review.revision += 1;
         Ok(())
     }
 

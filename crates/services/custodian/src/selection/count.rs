@@ -5,6 +5,10 @@
 //!
 //! Each count has fresh Laplace noise, and counts are rationed. Noise keyed by the set of patients
 //! would not do: free criteria could test whether one person changes the set.
+//!
+//! A count waits for whatever a release would wait for, such as a hold, while its request is open.
+
+use std::collections::BTreeSet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20::ChaCha20Rng;
@@ -13,7 +17,7 @@ use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::state::trail::{Reason as Why, Step, TrailEntry};
-use medveil_ledger::{Canonical as _, DatasetId, Digest, ObjectRef, ReleaseId, RequestId};
+use medveil_ledger::{Canonical as _, DatasetId, Digest, ObjectRef, Outcome, ReleaseId, RequestId};
 use medveil_privacy::{DiscreteLaplace, Scale};
 use rand_core::SeedableRng as _;
 use rusqlite::params;
@@ -51,7 +55,8 @@ pub enum Feasibility {
     About(u64),
     /// The noisy number is below this minimum.
     Below(u64),
-    /// There is no count. The text is the offending name in the selection, if there is one.
+    /// There is no count, or none yet if the obstacle is not final. The text is the offending name
+    /// in the selection, if there is one.
     Refused(Obstacle, Option<String>),
 }
 
@@ -64,7 +69,19 @@ enum Note {
     Place(u32, u32),
 }
 
+/// What the owner adds to the audit log in one turn.
+enum Reply {
+    Final(Vec<Digest>),
+    /// The count is tried again. The entry tells why, unless the log says so already.
+    Waits(Option<Digest>),
+}
+
 impl Feasibility {
+    /// Whether the owner will say nothing more.
+    pub fn is_final(&self) -> bool {
+        !matches!(self, Self::Refused(obstacle, _) if !obstacle.is_final)
+    }
+
     /// Reads the answer for a dataset; `None` until its owner has given one.
     ///
     /// # Errors
@@ -78,7 +95,7 @@ impl Feasibility {
         let (object, id) = (ObjectRef::request(request), ReleaseId::derive(request, dataset));
         let Some(last) = latest::<TrailEntry>(ledger, &object)? else { return Ok(None) };
         let owner = latest::<Dataset>(ledger, &dataset)?.map(|found| found.value.organisation);
-        let mut name = None;
+        let (mut name, mut waiting) = (None, None);
         for at in 1..=last.version {
             let entry = version::<TrailEntry>(ledger, &object, at)?.map(|entry| entry.value);
             // Any member can write to an audit log.
@@ -86,7 +103,11 @@ impl Feasibility {
                 continue;
             };
             if let Some(obstacle) = Obstacle::decode(entry.details, id, COUNT_VERSION) {
-                return Ok(Some(Feasibility::Refused(obstacle, name)));
+                if obstacle.is_final {
+                    return Ok(Some(Feasibility::Refused(obstacle, name)));
+                }
+                waiting = Some(Feasibility::Refused(obstacle, name.take()));
+                continue;
             }
             match Note::open(entry.details, selection, id) {
                 Some(Note::About(count)) => return Ok(Some(Feasibility::About(count))),
@@ -98,7 +119,7 @@ impl Feasibility {
                 None => {}
             }
         }
-        Ok(None)
+        Ok(waiting)
     }
 }
 
@@ -140,19 +161,30 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let now_ms = self.ledger.tip()?.time_ms;
             let request = latest::<Request>(&self.ledger, &id)?.map(|found| found.value);
             if let Some(request) = request.filter(|request| request.is_open(now_ms)) {
-                let entries = match self.selection(id, &request.ask) {
+                let reply = match self.selection(id, &request.ask) {
                     Ok(Some(selection)) if selection.is_count() => {
                         self.review_for_selection()?;
-                        self.count_entries(id, dataset, &request, &selection)?
+                        self.count_reply(id, dataset, &request, &selection)?
                     }
-                    Ok(_) => Vec::new(),
+                    Ok(_) => Reply::Final(Vec::new()),
                     Err(JobError::Reason(reason)) if reason.may_pass() => continue,
-                    Err(JobError::Reason(reason)) => vec![refusal(reason.code(), id, dataset)],
+                    Err(JobError::Reason(reason)) => {
+                        Reply::Final(vec![refusal(reason.code(), id, dataset)])
+                    }
                     Err(JobError::Error(error)) => return Err(error),
+                };
+                let (entries, mut waits) = match reply {
+                    Reply::Final(entries) => (entries, false),
+                    Reply::Waits(entry) => (Vec::from_iter(entry), true),
                 };
                 for details in entries {
                     let (object, reason) = (ObjectRef::request(id), Why::Operations);
-                    self.act(AuditNotarise { object, step: Step::Result, reason, details })?;
+                    let note = AuditNotarise { object, step: Step::Result, reason, details };
+                    // Repeating a refused note would cost a block in every turn.
+                    waits &= self.act(note)? == Outcome::Applied;
+                }
+                if waits {
+                    continue;
                 }
             }
             self.store.end_count(id, dataset)?;
@@ -160,17 +192,19 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// The audit log entries that answer a request, unless they were posted before a crash.
-    fn count_entries(
+    /// The audit log entries that answer a request, unless they were posted before.
+    fn count_reply(
         &self,
         id: RequestId,
         dataset: DatasetId,
         request: &Request,
         selection: &Selection,
-    ) -> Result<Vec<Digest>, CustodianError> {
-        if Feasibility::read(&self.ledger, id, dataset, selection)?.is_some() {
-            return Ok(Vec::new());
-        }
+    ) -> Result<Reply, CustodianError> {
+        let told = match Feasibility::read(&self.ledger, id, dataset, selection)? {
+            Some(Feasibility::Refused(obstacle, _)) if !obstacle.is_final => Some(obstacle.name),
+            Some(_) => return Ok(Reply::Final(Vec::new())),
+            None => None,
+        };
         let seal = |note: Note| note.seal(selection, ReleaseId::derive(id, dataset));
         let located = |code: &str, name: &str| {
             let text = String::from_utf8_lossy(selection.document.content());
@@ -178,16 +212,24 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let place = start.map(|at| seal(Note::Place(at as u32, (at + name.len()) as u32)));
             place.into_iter().chain([refusal(code, id, dataset)]).collect()
         };
-        Ok(match self.count(id, dataset, request, selection) {
+        let entries = match self.count(id, dataset, request, selection) {
             Ok(note) => vec![seal(note)],
             Err(Stop::Refused((code, ..), name)) => located(code, &name),
             Err(Stop::Unmet(name, _)) => located(NEEDS.0, &name),
+            Err(Stop::Other(JobError::Reason(reason))) if told == Some(reason.code()) => {
+                return Ok(Reply::Waits(None));
+            }
             Err(Stop::Other(JobError::Reason(reason))) => {
                 tracing::warn!(request = %id, %reason, "no feasibility count");
-                vec![refusal(reason.code(), id, dataset)]
+                let entry = refusal(reason.code(), id, dataset);
+                if Obstacle::may_pass(reason.code()) {
+                    return Ok(Reply::Waits(Some(entry)));
+                }
+                vec![entry]
             }
             Err(Stop::Other(JobError::Error(error))) => return Err(error),
-        })
+        };
+        Ok(Reply::Final(entries))
     }
 
     fn count(
@@ -214,6 +256,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 Err(_) => return Err(Reason::NotGranted { status: "outside the contract" }.into()),
             };
         self.check_standing(grant)?;
+        // A count that waits should not read the source in every turn.
+        self.check_holds(dataset, grant, tip, &BTreeSet::new())?;
         let ((dataset_version, mut source), selection) = (self.current(dataset)?, Some(selection));
         self.amend_for_selection(
             (id, 1),

@@ -223,6 +223,18 @@ fn a_referral_shows_true_values_of_one_patient_until_a_withdrawal() {
 }
 
 #[test]
+fn a_referral_outlasts_a_hold_on_its_patient() {
+    let hospital = hospital();
+    hospital.form(1, "consent", Purpose::Referral);
+    let code = hospital.refer(1, Purpose::Referral).unwrap();
+    import_faulty(&hospital.world, 1);
+    assert_eq!(hospital.open(code).unwrap_err(), CareError::NoConsent);
+    let keeper = hospital.world.keeper();
+    keeper.store().dismiss_holds(&[&keeper.store().holds().unwrap()[0]]).unwrap();
+    hospital.open(code).unwrap();
+}
+
+#[test]
 fn a_referral_waits_while_a_restore_may_have_lost_its_patients_withdrawal() {
     let hospital = hospital();
     hospital.form(1, "consent", Purpose::Referral);

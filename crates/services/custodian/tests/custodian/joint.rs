@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use medveil_custodian::joint::{Parcel, ParcelError, held_answer, message_file, small_selections};
+use medveil_custodian::register::{Defaults, Fields, Import, Names, Recorder};
 use medveil_custodian::*;
 use medveil_deid_core::study::MasterKey;
 use medveil_jobs::Query;
@@ -32,6 +33,8 @@ const ASKER: u8 = 5;
 const PATIENTS: u32 = 40;
 const RULES: AnswerRules =
     AnswerRules { preset: Preset::Cms, hospitals: 3, noise: false, patience_s: 600 };
+/// The date on a form.
+const SIGNED: &str = "2025-03-01";
 const BY_SEX: &str = "kind = 'table'\ntitle = 't'\nfrom = 'visits'\nby = [{ column = 'sex' }]";
 const MODEL: &str = "kind = 'regression'\ntitle = 't'\nfrom = 'visits'\n\
     outcome = { column = 'glucose' }\npredictors = [{ column = 'age' }]";
@@ -141,7 +144,7 @@ impl Study {
         self.post.chain.borrow_mut()
     }
 
-    fn start(&mut self, member: u8) {
+    fn settings(&self, member: u8) -> Settings {
         let dataset = DatasetSettings {
             label: Slug::new(LABEL).unwrap(),
             path: Place::Folder("data".into()),
@@ -158,9 +161,16 @@ impl Study {
         });
         let datasets = std::iter::once(dataset).chain(other).collect();
         let settings = Settings { folder: "custodian".into(), datasets, ..Settings::default() };
+        settings.within(&self.folder(member))
+    }
+
+    fn book(&self, member: u8) -> Book {
         let (chain, acts, silent) = (self.post.chain.clone(), Rc::default(), Rc::default());
-        let book = Book { chain, member, acts, lie: None, forge: None, silent };
-        let (settings, post) = (settings.within(&self.folder(member)), self.post.clone());
+        Book { chain, member, acts, lie: None, forge: None, silent }
+    }
+
+    fn start(&mut self, member: u8) {
+        let (settings, book, post) = (self.settings(member), self.book(member), self.post.clone());
         self.keepers.remove(&member);
         let keeper = Custodian::open_with(settings, book, post, self.hook.clone()).unwrap();
         self.keepers.insert(member, keeper);
@@ -232,6 +242,59 @@ impl Study {
     fn review(&mut self, hospital: u8, approve: bool) {
         let request = self.job().review_id(self.id);
         self.chain().apply_action(&key(hospital), RequestVote { request, approve });
+    }
+
+    /// Imports a withdrawal. One whose date is unreadable becomes a hold.
+    fn withdraw(&self, hospital: u8, patient: &str, date: &str) {
+        let (book, store) = (self.book(hospital), self.keepers[&hospital].store());
+        let mut defaults = Defaults::new(book.chain(), self.chain().now_ms());
+        (defaults.form, defaults.digest) = (Some("v1".into()), Some(Digest([2; 32])));
+        let recorder = Recorder::open(&self.settings(hospital), &book, member(hospital)).unwrap();
+        let (names, mut fields) = (Names::default(), Fields::default());
+        (fields.patient, fields.decision, fields.date) = (patient, "withdrawal", date);
+        let mut import = Import::begin(&recorder, store, &defaults, &names).unwrap();
+        import.enter(&fields).unwrap();
+        if import.has_unreadable_rows() {
+            import.reject().unwrap();
+            return;
+        }
+        let summary = import.store(false).unwrap();
+        book.act(recorder.pending().unwrap().unwrap().into()).unwrap();
+        import.finish(&summary).unwrap();
+    }
+
+    fn dismiss_holds(&self, hospital: u8) {
+        let store = self.keepers[&hospital].store();
+        store.dismiss_holds(&Vec::from_iter(&store.holds().unwrap())).unwrap();
+    }
+
+    /// Gives a hospital a second dataset with one patient, `P0200`.
+    fn add_dataset(&mut self, hospital: u8, issuer: &str) {
+        let (other, numbers) = (self.folder(hospital).join("other"), "plans/numbers");
+        std::fs::create_dir(&other).unwrap();
+        let table = tumours::table([(900, "P0200".to_owned())]);
+        std::fs::write(other.join("visits.csv"), table).unwrap();
+        let numbers = self.folder(hospital).join(numbers);
+        std::fs::create_dir_all(&numbers).unwrap();
+        std::fs::write(numbers.join("tumours.toml"), "issuer = 'hospital'").unwrap();
+        std::fs::write(numbers.join("other.toml"), format!("issuer = '{issuer}'")).unwrap();
+        self.start(hospital);
+    }
+
+    /// Checks that the job rests for days, also through restarts, and costs no block meanwhile.
+    fn stays_paused(&mut self) {
+        (0..3).for_each(|_| self.turn());
+        let before = self.job();
+        for number in self.keepers.keys().copied().collect::<Vec<_>>() {
+            self.start(number);
+            self.turn();
+            self.chain().wait_ms(DAY_MS);
+            let height = self.chain().height;
+            self.turn();
+            assert_eq!(self.chain().height, height);
+        }
+        assert_eq!((&before.end, before.dropped.len()), (&None, 0), "{before:?}");
+        assert_eq!(self.job(), before);
     }
 
     /// Lets a patient of a hospital deny the use.
@@ -311,20 +374,84 @@ fn a_job_whose_state_is_of_an_earlier_protocol_begins_again_without_its_combiner
 #[test]
 fn a_refusal_by_a_patient_of_another_dataset_does_not_restart_a_job() {
     let mut study = Study::new(3, RULES);
-    let other = study.folder(2).join("other");
-    std::fs::create_dir(&other).unwrap();
-    std::fs::write(other.join("visits.csv"), tumours::table([(900, "P0200".to_owned())])).unwrap();
-    let numbers = study.folder(2).join("plans/numbers");
-    std::fs::create_dir_all(&numbers).unwrap();
-    for label in ["tumours.toml", "other.toml"] {
-        std::fs::write(numbers.join(label), "issuer = 'hospital'").unwrap();
-    }
-    study.start(2);
+    study.add_dataset(2, "hospital");
     study.submit(BY_SEX);
     study.until(|job| job.round == 2);
     study.object(2, 200);
     assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
     assert_eq!(study.job().attempt, 1);
+}
+
+#[test]
+fn a_job_waits_in_any_round_for_a_refusal_that_cannot_be_looked_up_in_its_dataset() {
+    for round in 0..=2 {
+        let mut study = Study::new(3, RULES);
+        study.add_dataset(2, "clinic");
+        study.turn();
+        study.submit(BY_SEX);
+        study.until(|job| job.round == round);
+        study.withdraw(2, "clinic:P0200", SIGNED);
+        study.stays_paused();
+        study.dismiss_holds(2);
+        assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
+        assert_eq!(study.job().attempt, 1, "round {round}");
+    }
+}
+
+#[test]
+fn a_job_does_not_count_a_patient_whose_withdrawal_was_on_hold() {
+    for round in 0..=2 {
+        let mut study = Study::new(3, RULES);
+        study.submit(BY_SEX);
+        study.until(|job| job.round == round);
+        study.withdraw(1, "P0004", "soon");
+        study.stays_paused();
+        study.withdraw(1, "P0004", SIGNED);
+        assert_eq!(patients(&study.answer()), [Some(119), Some(60), Some(59)], "round {round}");
+    }
+}
+
+#[test]
+fn a_hold_keeps_back_an_answer_that_the_reviewers_have_released() {
+    let mut study = Study::held();
+    study.withdraw(1, "P0004", "soon");
+    study.turn();
+    (1..=3).for_each(|number| study.review(number, true));
+    study.stays_paused();
+    study.dismiss_holds(1);
+    assert_eq!(study.answer()["patients"], 119);
+}
+
+#[test]
+fn a_hold_on_a_patient_of_another_dataset_does_not_pause_a_job() {
+    let mut study = Study::new(3, RULES);
+    study.add_dataset(2, "hospital");
+    study.turn();
+    study.withdraw(2, "P0200", "soon");
+    study.submit(BY_SEX);
+    assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
+    assert_eq!(study.keepers[&2].unrecovered().unresolved_refusals, 1);
+}
+
+#[test]
+fn a_merge_with_an_earlier_objector_takes_a_patient_out_of_a_running_job() {
+    let mut study = Study::new(3, RULES);
+    study.object(1, 2);
+    study.submit(BY_SEX);
+    study.until(|job| job.round == 2);
+    study.keepers[&1].store().confirm_duplicate("P0004", "P0002").unwrap();
+    assert_eq!(patients(&study.answer()), [Some(118), Some(60), Some(58)]);
+}
+
+#[test]
+fn a_paused_job_ends_with_its_grant() {
+    let mut study = Study::new(3, RULES);
+    study.withdraw(1, "P0004", "soon");
+    study.submit(BY_SEX);
+    study.stays_paused();
+    study.chain().wait_ms(400 * DAY_MS);
+    study.turn();
+    assert_eq!(study.job().end, Some(JobEnd::Failed(JobFault::NotGranted)));
 }
 
 #[test]

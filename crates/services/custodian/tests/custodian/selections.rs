@@ -160,7 +160,7 @@ fn every_version_has_only_the_selected_data_of_consenting_patients() {
 }
 
 #[test]
-fn a_count_leaves_out_held_patients_and_is_refused_while_a_hold_may_be_about_anybody() {
+fn a_count_leaves_out_held_patients_and_gives_no_number_while_a_hold_may_be_about_anybody() {
     let (world, everyone) = (hospital(""), criteria(&["n > 0"]));
     assert!(matches!(count(&world, &everyone), Feasibility::About(40..)));
     let undated = String::from_iter((1..=55).map(|n| format!("{},withdrawal,x\n", patient(n))));
@@ -172,7 +172,26 @@ fn a_count_leaves_out_held_patients_and_is_refused_while_a_hold_may_be_about_any
 }
 
 #[test]
-fn a_count_is_refused_while_a_restore_has_lost_a_hold() {
+fn a_count_waits_for_a_hold_and_is_then_answered() {
+    let (world, text) = (hospital(""), format!("count-only = true\n{}", criteria(&["n > 0"])));
+    record(&world, &row("X9999", "withdrawal", 0));
+    let (request, selection) = (submit(&world, &text), Selection::new(document(&text)).unwrap());
+    let answer = || {
+        world.keeper().turn().unwrap();
+        Feasibility::read(&world.book, request, world.dataset, &selection).unwrap().unwrap()
+    };
+    assert!(matches!(answer(), Feasibility::Refused(obstacle, _) if !obstacle.is_final));
+    let height = world.chain().height;
+    answer();
+    assert_eq!(world.chain().height, height);
+
+    let keeper = world.keeper();
+    keeper.store().dismiss_holds(&[&keeper.store().holds().unwrap()[0]]).unwrap();
+    assert!(matches!(answer(), Feasibility::About(40..)));
+}
+
+#[test]
+fn a_count_gives_no_number_while_a_restore_has_lost_a_hold() {
     let (world, everyone) = (hospital(""), criteria(&["n > 0"]));
     import_faulty(&world, 2);
     lose_folder(&world);

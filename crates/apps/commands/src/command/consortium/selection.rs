@@ -115,15 +115,27 @@ pub(super) fn count(args: &CountArgs, console: &Console) -> Result<(), Failure> 
 
     let (ledger, start) =
         (HttpLedger::new(signer.client().clone(), signer.chain()), Instant::now());
-    let wait = |dataset: &DatasetId| loop {
-        let answer = Feasibility::read(&ledger, request, *dataset, &selection);
-        let answer = answer.map_err(Failure::unusable)?;
-        if answer.is_some() || start.elapsed().as_secs() >= args.timeout {
-            let found: Record<Dataset> = get(signer.client(), &paths::dataset(dataset), console)?;
-            let dataset = format!("{}/{}", found.value.organisation, found.value.label);
-            return Ok(Entry { dataset, ..entry(answer, console) });
+    let wait = |id: &DatasetId| {
+        let found: Record<Dataset> = get(signer.client(), &paths::dataset(id), console)?;
+        let dataset = format!("{}/{}", found.value.organisation, found.value.label);
+        let mut is_explained = false;
+        loop {
+            let answer = Feasibility::read(&ledger, request, *id, &selection);
+            let answer = answer.map_err(Failure::unusable)?;
+            let is_final = answer.as_ref().is_some_and(Feasibility::is_final);
+            if is_final || start.elapsed().as_secs() >= args.timeout {
+                return Ok(Entry { dataset, ..entry(answer, console) });
+            }
+            if answer.is_some() && !is_explained {
+                let why = entry(answer, console).detail;
+                console.note(console.say(
+                    format!("{dataset}: waiting: {why}"),
+                    format!("{dataset}：等待中：{why}"),
+                ));
+                is_explained = true;
+            }
+            std::thread::sleep(Duration::from_millis(300));
         }
-        std::thread::sleep(Duration::from_millis(300));
     };
     let entries: Result<Vec<Entry>, Failure> = datasets.iter().map(wait).collect();
     // An open request would block the next one. A refusal means that it has ended already.

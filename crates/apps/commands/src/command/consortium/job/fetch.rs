@@ -21,7 +21,7 @@ use super::super::output::get;
 use super::super::request::reason;
 use super::super::secret_file;
 use super::submit::secret_of;
-use super::{SECRET, in_words, names, stage};
+use super::{SECRET, in_words, in_words_with_pauses, names, stage};
 use crate::command::consortium::labels;
 use crate::command::omop::shares::Statement;
 use crate::node_args::NodeArgs;
@@ -109,7 +109,9 @@ pub fn answered(
                 std::thread::sleep(INTERVAL);
                 continue;
             }
-            (_, "granted") => format!("{} (--wait)", in_words(job, console)),
+            (_, "granted") => {
+                format!("{} (--wait)", in_words_with_pauses(client, (id, job), console)?)
+            }
             (_, other) => {
                 let why = reason(decision).map(|why| format!(" ({why})")).unwrap_or_default();
                 let state = labels::REQUEST.label(other, console);

@@ -8,7 +8,8 @@ pub mod submit;
 use std::collections::BTreeMap;
 
 use clap::Subcommand;
-use medveil_client::Client;
+use medveil_client::{Client, HttpLedger};
+use medveil_custodian::joint::Pauses;
 use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::destruction::Destruction;
@@ -152,6 +153,26 @@ pub fn in_words(job: &Job, console: &Console) -> String {
     said
 }
 
+/// Like [`in_words`], with the hospitals that have paused the job.
+fn in_words_with_pauses(
+    client: &Client,
+    (id, job): (RequestId, &Job),
+    console: &Console,
+) -> Result<String, Failure> {
+    let (mut said, mut pauses) = (in_words(job, console), Pauses::default());
+    if job.end.is_none() {
+        let ledger = HttpLedger::new(client.clone(), output::chain(client, console)?);
+        pauses.update(&ledger, id).map_err(Failure::unusable)?;
+    }
+    for hospital in pauses.hospitals(job) {
+        said += &console.say(
+            format!("; paused until {hospital} has resolved a hold on its patients"),
+            format!("；已暂停，等待 {hospital} 处理未能生效的拒绝或撤回记录"),
+        );
+    }
+    Ok(said)
+}
+
 /// The preset of the contract when the job was submitted. The job's record cannot name `cell-key`.
 fn preset(
     client: &Client,
@@ -208,7 +229,8 @@ fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Res
         ("combiner", "汇总方", output::text(job.combiner)),
         ("working data destroyed by", "已销毁工作数据", names(&attested).join(", ")),
     ];
-    console.print(format_args!("job/{id}: {}", in_words(&job, console)))?;
+    let state = in_words_with_pauses(client, (id, &job), console)?;
+    console.print(format_args!("job/{id}: {state}"))?;
     let mut lines = lines.iter().filter(|(.., value)| !value.is_empty());
     lines.try_for_each(|(en, zh, value)| {
         console.print(format_args!("  {}: {value}", console.text(en, zh)))
