@@ -9,6 +9,7 @@ use medveil_ledger::vocabulary::Effect;
 use medveil_protocol::register::RecordedDecision;
 
 use super::database::{CopiedDecision, Database};
+use super::refusers::Refusers;
 use super::{Batch, RegisterError};
 use crate::persons::DeclaredLinks;
 use crate::store::{Store, StoreError};
@@ -31,6 +32,7 @@ pub(super) struct Addition {
 /// The ids of the people whom a steward has split from somebody.
 pub(super) struct Splits<'a> {
     store: &'a Store,
+    refusers: &'a Refusers,
     concerned: HashSet<String>,
 }
 
@@ -150,12 +152,12 @@ impl Amendments {
 }
 
 impl<'a> Splits<'a> {
-    pub(super) fn read(store: &'a Store) -> Result<Self, StoreError> {
+    pub(super) fn read(store: &'a Store, refusers: &'a Refusers) -> Result<Self, StoreError> {
         let mut concerned = HashSet::new();
         for [number, _] in store.splits()? {
             concerned.extend(store.person([number])?.numbers);
         }
-        Ok(Self { store, concerned })
+        Ok(Self { store, refusers, concerned })
     }
 
     /// Whether a split keeps the refusals under the id `source` from a patient.
@@ -163,8 +165,9 @@ impl<'a> Splits<'a> {
         if !self.concerned.contains(patient) {
             return Ok(false);
         }
-        let named = self.store.assigned(source)?.into_iter().chain([source.to_owned()]);
-        let refuser = self.store.person(named)?.numbers;
+        let mut named = self.store.assigned(source)?;
+        named.extend(self.refusers.get(source).into_iter().flat_map(|it| it.named.iter().cloned()));
+        let refuser = self.store.person(named.into_iter().chain([source.to_owned()]))?.numbers;
         if refuser.contains(patient) {
             return Ok(false);
         }

@@ -8,11 +8,14 @@ use crate::error::CustodianError;
 use crate::interrupt::Interrupt;
 use crate::ledger::Ledger;
 use crate::persons::Person;
+use crate::store::{Store, StoreError};
 use crate::vault::Vault;
 
 /// The person behind the id on a refusal.
 pub(super) struct Refuser {
     pub(super) person: Person,
+    /// Those of the person's numbers that the id itself names.
+    pub(super) named: BTreeSet<String>,
     /// Whether the datasets have the person now, or a steward has named them.
     pub(super) is_found: bool,
 }
@@ -47,12 +50,21 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             spellings = self.spellings(wanted.iter().map(String::as_str))?;
         }
         let mut refusers = Refusers::new();
+        if persons.is_empty() {
+            return Ok((refusers, spellings));
+        }
+        let former = self.store.former_spellings(&spellings)?;
         for (typed, named, mut person) in persons {
             person.numbers = self.record_numbers(person.numbers, &spellings)?;
             let is_found =
                 !named.is_empty() || person.numbers.iter().any(|id| spellings.is_known(id));
-            person.numbers.extend(named);
-            refusers.insert(typed.to_owned(), Refuser { person, is_found });
+            person.numbers.extend(named.iter().cloned());
+
+            // A project may still deliver an export that spelt the numbers in another way.
+            let earlier = person.numbers.iter().filter_map(|number| former.get(number)).flatten();
+            let earlier = BTreeSet::from_iter(earlier.cloned());
+            person.numbers.extend(earlier);
+            refusers.insert(typed.to_owned(), Refuser { person, named, is_found });
         }
         Ok((refusers, spellings))
     }
@@ -86,5 +98,28 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         Ok(numbers)
+    }
+}
+
+impl Store {
+    /// For the ids that were searched, their spellings that only earlier exports had.
+    fn former_spellings(
+        &self,
+        present: &Spellings,
+    ) -> Result<BTreeMap<String, Vec<String>>, StoreError> {
+        let mut statement = self.db.prepare("SELECT DISTINCT number FROM person")?;
+        let mut former = BTreeMap::<String, Vec<String>>::new();
+        for number in statement.query_map([], |row| row.get::<_, String>(0))? {
+            let number = number?;
+            if present.is_known(&number) {
+                continue;
+            }
+            for id in present.patient(&number) {
+                if !self.split_from(id)?.contains(&number) {
+                    former.entry(id.to_owned()).or_default().push(number.clone());
+                }
+            }
+        }
+        Ok(former)
     }
 }

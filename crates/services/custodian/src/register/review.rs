@@ -501,10 +501,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         unresolved: &mut Unresolved,
     ) -> Result<(), RegisterError> {
         let (now_ms, batch) = (self.ledger.tip()?.time_ms, self.review.batch);
-        let splits = Splits::read(&self.store)?;
+        let splits = Splits::read(&self.store, refusers)?;
         self.review.amendments.retract_split((database, batch), &splits)?;
         for typed in &self.review.refusers {
-            let Refuser { person, is_found } = &refusers[typed];
+            let Refuser { person, is_found, .. } = &refusers[typed];
             let others = || person.numbers.iter().filter(|id| *id != typed);
             let ids = others().chain([typed]).map(String::as_str);
             let unsearchable = comparison.unsearchable(&self.store, ids)?;
@@ -555,7 +555,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     ) -> Result<(), CustodianError> {
         let (has_register, mut aliases) = (self.posted_register()?.is_some(), Vec::new());
         for SignedRefusal { tie, id, refusals } in signed {
-            let Refuser { person, is_found } = &refusers[id];
+            let Refuser { person, is_found, .. } = &refusers[id];
             if !is_found && (has_register || refusals.is_empty()) {
                 unresolved.unknown.insert(id.clone(), Vec::new());
             }
@@ -623,7 +623,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         });
         for hold in &of_rows {
             let patients = match hold.patient.as_ref().map(|typed| &refusers[typed]) {
-                Some(Refuser { person, is_found: true }) => &person.numbers | &person.possible,
+                Some(Refuser { person, is_found: true, .. }) => &person.numbers | &person.possible,
                 _ => BTreeSet::new(),
             };
             reaches.push(Reach::new(patients, Vec::new()));
