@@ -240,8 +240,10 @@ impl Store {
         }
         let write = self.db.unchecked_transaction()?;
         self.count_hold_change()?;
+        // The steward may have dismissed one since it was read, and that must last.
         for id in ended {
-            write.prepare_cached("DELETE FROM hold WHERE id = ?1")?.execute([id])?;
+            let sql = "DELETE FROM hold WHERE id = ?1 AND NOT dismissed";
+            write.prepare_cached(sql)?.execute([id])?;
         }
 
         // After a restore, the review raises its own holds again, and an ended hold only returns.
@@ -355,4 +357,22 @@ fn is_answered_by_refusal(hold: &Hold, patient: &str) -> bool {
 
 fn consent_digest(patient: &str, consent: &RecordedDecision) -> [u8; 32] {
     Digest::of("medveil/added-consent/1", &[patient.as_bytes(), &consent.encode()]).0
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_ledger::{ChainId, OrganisationId};
+
+    use super::*;
+
+    #[test]
+    fn a_dismissal_outlasts_a_review_that_had_read_the_hold_before() {
+        let (folder, owner) = (tempfile::tempdir().unwrap(), OrganisationId::new("one").unwrap());
+        let store = Store::open(&folder.path().join("db"), ChainId([3; 32]), owner).unwrap();
+        let hold = Hold::new(HoldCause::UnknownPatient, Some("P1"), "");
+        store.replace_holds(&[], std::slice::from_ref(&hold)).unwrap();
+        store.dismiss_holds(&[&hold]).unwrap();
+        store.replace_holds(&[&hold.id], &[]).unwrap();
+        assert!(store.dismissed_holds().unwrap().contains(&hold.id));
+    }
 }
