@@ -18,10 +18,14 @@ use medveil_protocol::front_desk::PaperForm;
 
 use super::operations::{Form, Signed};
 use super::reference::Person;
-use super::sources::{FIRST, PLAN, System};
+use super::sources::{FIRST, PLAN, Spelling, System};
+use super::statistics::Statistic;
+use super::wallets::Wallet;
 use crate::common::key;
 use crate::scene::{DAY_MS, permit, set, wallet};
 use crate::world::{HOSPITAL, Hook, Keeper, World};
+
+pub const YEAR_MS: u64 = 365 * DAY_MS;
 
 /// A form in the hospital's archive, which no restore loses.
 #[derive(Clone, Copy)]
@@ -29,7 +33,18 @@ pub struct Paper {
     pub person: Person,
     pub form: Form,
     pub at: System,
+    pub spelling: Spelling,
     pub signed_ms: u64,
+}
+
+/// How an import is made.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Entry {
+    Plain,
+    /// The dates cannot be read.
+    Faulty,
+    /// With new scans, so that it repeats no lost batch, and accepting the loss.
+    Anew,
 }
 
 /// A patient's account on the ledger.
@@ -50,6 +65,11 @@ pub struct Hospital {
     pub people: Person,
     pub archive: Vec<Paper>,
     pub accounts: BTreeMap<Person, Account>,
+    /// The handles whose wallets are read.
+    pub readers: Vec<Wallet>,
+    /// Those that are not known to have ended.
+    pub statistics: Vec<Statistic>,
+    pub was_restored: bool,
     /// The number of points that the custodian passes before it is killed.
     pub crash_after: Rc<Cell<Option<usize>>>,
     wallets: u8,
@@ -61,7 +81,7 @@ impl Hospital {
         world.chain().adopt_newest_rules();
         fs::write(world.home.path().join("plans/tumours.toml"), PLAN).unwrap();
         world.plan = Plan::from_toml(PLAN).unwrap();
-        System::Inpatients.export(world.home.path(), FIRST);
+        System::Inpatients.export(world.home.path(), FIRST, Spelling::Exact);
         let (systems, crash_after) = (vec![System::Inpatients], Rc::default());
         let keeper = start(&world, &systems, &crash_after);
         Self {
@@ -72,6 +92,9 @@ impl Hospital {
             people: FIRST,
             archive: Vec::new(),
             accounts: BTreeMap::new(),
+            readers: Vec::new(),
+            statistics: Vec::new(),
+            was_restored: false,
             crash_after,
             wallets: 0,
         }
@@ -100,11 +123,13 @@ impl Hospital {
             Err(CustodianError::Interrupted(_)) => self.restart(),
             other => drop(other.unwrap()),
         }
+        let folder = self.settings().folder;
+        self.statistics.iter_mut().for_each(|statistic| statistic.observe(&self.world, &folder));
     }
 
     /// Runs turns until the custodian has nothing more to tell the ledger.
     pub fn work(&mut self) {
-        for _ in 0..12 {
+        for _ in 0..30 {
             let (height, may_crash) = (self.world.chain().height, self.crash_after.get().is_some());
             self.turn();
             let has_crashed = may_crash && self.crash_after.get().is_none();
@@ -123,19 +148,34 @@ impl Hospital {
 
     /// The id that the staff type for a person's file in a system.
     pub fn id(&self, system: System, person: Person) -> String {
-        match system {
-            System::Checkups if self.declared.contains(&system) => {
-                format!("checkups:{}", system.number(person))
-            }
-            _ => system.number(person),
+        self.with_issuer(system, system.number(person))
+    }
+
+    fn id_on(&self, paper: &Paper) -> String {
+        self.with_issuer(paper.at, paper.spelling.of(&paper.at.number(paper.person)))
+    }
+
+    fn with_issuer(&self, system: System, number: String) -> String {
+        match system.is_issuer() && self.declared.contains(&system) {
+            true => format!("{}:{number}", system.label()),
+            false => number,
         }
     }
 
-    /// Imports forms as one batch. With `is_faulty`, their dates cannot be read.
-    pub fn import(&self, papers: &[Paper], is_faulty: bool) {
+    /// Writes the next exports of all systems.
+    pub fn export(&self) {
+        for system in &self.systems {
+            system.export(self.home(), self.people, Spelling::Exact);
+        }
+    }
+
+    /// Imports forms as one batch.
+    pub fn import(&self, papers: &[Paper], entry: Entry) {
+        let (is_faulty, is_anew) = (entry == Entry::Faulty, entry == Entry::Anew);
         let (book, store) = (&self.world.book, self.keeper.store());
         let mut defaults = Defaults::new(book.chain(), self.world.chain().now_ms());
-        (defaults.form, defaults.digest) = (Some("v1".into()), Some(Digest([2; 32])));
+        let scan = Digest([if is_anew { 3 } else { 2 }; 32]);
+        (defaults.form, defaults.digest) = (Some("v1".into()), Some(scan));
         let recorder = Recorder::open(&self.settings(), book, book.organisation()).unwrap();
         if let Some(interrupted) = recorder.pending().unwrap() {
             book.act(interrupted.into()).unwrap();
@@ -143,7 +183,7 @@ impl Hospital {
         let names = Names::default();
         let mut import = Import::begin(&recorder, store, &defaults, &names).unwrap();
         for paper in papers {
-            let (id, date) = (self.id(paper.at, paper.person), paper.date());
+            let (id, date) = (self.id_on(paper), paper.date());
             let mut fields = Fields::default();
             fields.patient = &id;
             fields.decision = paper.decision();
@@ -153,7 +193,7 @@ impl Hospital {
         }
         // Only a steward who enters the whole archive may declare that nothing more can be found.
         let is_whole = papers.len() == self.archive.len();
-        let stored = if is_faulty { None } else { import.store(is_whole).ok() };
+        let stored = if is_faulty { None } else { import.store(is_whole || is_anew).ok() };
         let Some(summary) = stored else {
             import.reject().unwrap();
             return;
@@ -167,7 +207,7 @@ impl Hospital {
     /// Enters a form at the front desk. Returns whether the desk took it.
     pub fn enter_at_desk(&self, paper: &Paper) -> bool {
         let form: PaperForm = serde_json::from_value(serde_json::json!({
-            "record": self.id(paper.at, paper.person), "decision": paper.decision(),
+            "record": self.id_on(paper), "decision": paper.decision(),
             "date": paper.date(), "form": "v1", "digest": Digest([2; 32]),
             "purposes": [paper.purpose()], "classes": [], "commercial": false, "until": "",
             "allow_unknown": true, "replace": true,
@@ -179,13 +219,14 @@ impl Hospital {
     }
 
     pub fn sign(&mut self, person: Person, signed: Signed) {
-        if !self.accounts.contains_key(&person) {
-            self.enrol(person);
-        }
+        self.enrol(person);
         let (account, mut chain) = (self.accounts.get_mut(&person).unwrap(), self.world.chain());
-        let provision = permit(&chain, Purpose::HealthResearch);
+        let (from_ms, mut provision) = (chain.now_ms(), permit(&chain, Purpose::HealthResearch));
+        (provision.from_ms, provision.until_ms) = (from_ms, from_ms + 9 * YEAR_MS);
         if signed == Signed::Denial {
-            let denial = Provision { effect: Effect::Deny, ..provision };
+            // Every provision must state an end, and wallets have signed denials for a year.
+            let until_ms = from_ms + YEAR_MS;
+            let denial = Provision { effect: Effect::Deny, until_ms, ..provision };
             chain.consent(account.handle, account.wallet, denial);
             return;
         }
@@ -201,6 +242,16 @@ impl Hospital {
                     ConsentWithdraw { consent },
                 );
             }
+        }
+    }
+
+    /// Issues a handle under a person's number in a system, unless that number is in doubt.
+    pub fn open_wallet(&mut self, person: Person, at: System) {
+        let is_clear = self.declared.contains(&at) && !at.is_anonymous() && person <= self.people;
+        if at == System::Inpatients || !is_clear {
+            self.enrol(person);
+        } else if !self.readers.iter().any(|it| (it.person, it.at) == (person, at)) {
+            self.invite(person, at);
         }
     }
 
@@ -222,6 +273,8 @@ impl Hospital {
     }
 
     pub fn restore(&mut self) {
+        self.was_restored = true;
+        self.statistics.iter_mut().for_each(|statistic| statistic.is_lost = true);
         self.while_stopped(|hospital, folder| {
             fs::remove_dir_all(folder).unwrap();
             bundle::unpack(&hospital.backup(), folder).unwrap();
@@ -246,19 +299,30 @@ impl Hospital {
     }
 
     fn enrol(&mut self, person: Person) {
-        let (id, until_ms) = (self.id(System::Inpatients, person), self.world.chain().now_ms());
+        if !self.accounts.contains_key(&person) {
+            let account = self.invite(person, System::Inpatients);
+            self.accounts.insert(person, account);
+        }
+    }
+
+    fn invite(&mut self, person: Person, at: System) -> Account {
+        let (id, until_ms) = (self.id(at, person), self.world.chain().now_ms());
         let crash_after = self.crash_after.take();
         let invited = self.keeper.invite(&id, until_ms + DAY_MS, &set([])).unwrap().unwrap();
         self.crash_after.set(crash_after);
         self.wallets += 1;
         let enrol = PatientEnrol { wallet: wallet(self.wallets).public() };
         self.world.chain().apply_as(invited.handle, &invited.code.key(), enrol);
-        let account = Account { handle: invited.handle, wallet: self.wallets, consents: vec![] };
-        self.accounts.insert(person, account);
+        self.readers.push(Wallet { person, at, handle: invited.handle });
+        Account { handle: invited.handle, wallet: self.wallets, consents: vec![] }
     }
 }
 
 impl Paper {
+    pub fn is_refusal(&self) -> bool {
+        matches!(self.form, Form::Withdrawal | Form::Objection)
+    }
+
     fn decision(&self) -> &'static str {
         match self.form {
             Form::Consent | Form::Narrower => "consent",

@@ -4,10 +4,14 @@
 //!
 //! 1. no recipient can get a person whom the [reference](reference::Reference) forbids;
 //! 2. each holder is told to delete those people, or to destroy all once its grant has ended;
-//! 3. the ledger says that a holder has destroyed its copy only if a person of it said so.
+//! 3. the ledger says that a holder has destroyed its copy only if a person of it said so;
+//! 4. each wallet says of each delivery whether it had the person, under any of their numbers;
+//! 5. no statistic has a forbidden person, and none fails because of a hold.
 //!
-//! Where a restore has lost the names, the second claim may take a week. At the end the steward
-//! settles everything, that week passes, and a new study must get everybody who never refused.
+//! Where a restore has lost the names, the second claim may take a week, unless the steward has
+//! accepted the loss. At the end the steward settles everything, and that week passes. Then every
+//! statistic must have ended, and a new study must get everybody who never refused.
+//!
 //! `MEDVEIL_SEEDS=0..2000` chooses other seeds than the gate's.
 
 mod hospital;
@@ -15,7 +19,9 @@ mod operations;
 mod projects;
 mod reference;
 mod sources;
+mod statistics;
 mod steward;
+mod wallets;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -24,17 +30,20 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use medveil_ledger::action::AccountCreate;
 use medveil_ledger::role::Capacity;
 
-use self::hospital::{Hospital, Paper};
+use self::hospital::{Entry, Hospital, Paper, YEAR_MS};
 use self::operations::{Ending, Form, Generator, Operation, Signed};
-use self::projects::{NODE_KEY, Project, statistic};
+use self::projects::{NODE_KEY, Project};
 use self::reference::{Decision, Duty, Mode, Person, Reference};
-use self::sources::{ALL, FIRST, STRAY_FILE, STRAY_FILE_OF, System};
+use self::sources::{ALL, FIRST, STRAY_FILE, STRAY_FILE_OF, Spelling, System};
+use self::statistics::{Stage, Statistic};
 use self::steward::Steward;
 use crate::common::key;
 use crate::scene::DAY_MS;
 
 const GATE_SEEDS: Range<u64> = 0..12;
 const OPERATIONS: usize = 10;
+/// No consent expires within these years.
+const MAX_YEARS: usize = 3;
 /// The members with projects, and the one whose study comes last.
 const RECIPIENTS: [u8; 2] = [2, 3];
 const LAST_RECIPIENT: u8 = 4;
@@ -66,8 +75,12 @@ fn refusals_hold_through_known_routes() {
     use System::*;
     let add = |system| AddDataset { system, is_declared: false };
     let request = |system, mode| Request { system, mode, destroys: false };
-    let refuse = |person, form| Paper { person, form, at: Inpatients, is_at_desk: false };
-    let narrow = |person, at| Paper { person, form: Form::Narrower, at, is_at_desk: false };
+    let declared = |system| AddDataset { system, is_declared: true };
+    let paper =
+        |person, form, at, spelling| Paper { person, form, at, is_at_desk: false, spelling };
+    let refuse = |person, form| paper(person, form, Inpatients, Spelling::Exact);
+    let narrow = |person, at| paper(person, Form::Narrower, at, Spelling::Exact);
+    let statistic = |system, mode, turns| Statistic { system, mode, turns };
     let fetched = [request(Inpatients, Mode::OptIn), Fetch(0)];
     let withdrawals = [3, 4].map(|person| refuse(person, Form::Withdrawal));
     let routes = [
@@ -86,7 +99,30 @@ fn refusals_hold_through_known_routes() {
         vec![add(Warehouse), request(Inpatients, Mode::OptIn), narrow(3, Warehouse)],
         vec![add(Warehouse), request(Warehouse, Mode::OptIn), narrow(5, Inpatients)],
         [&fetched[..], &[Backup, refuse(STRAY_FILE_OF, Form::Objection), Restore, Merge]].concat(),
-        vec![refuse(3, Form::Withdrawal), Statistic { system: Inpatients, mode: Mode::OptIn }],
+        vec![refuse(3, Form::Withdrawal), statistic(Inpatients, Mode::OptIn, 1)],
+        vec![add(Screening), request(Screening, Mode::OptIn)],
+        vec![declared(Checkups), request(Checkups, Mode::OptIn), OpenWallet(5, Inpatients)],
+        vec![declared(Registry), fetched[0], OpenWallet(3, Registry), withdrawals[0]],
+        vec![Online(3, Signed::Denial), YearPasses, request(Inpatients, Mode::OptIn)],
+        vec![
+            paper(3, Form::Objection, Inpatients, Spelling::Grouped),
+            RespeltExport,
+            request(Inpatients, Mode::OptOut),
+        ],
+        [&fetched[..], &[Backup, withdrawals[0], Restore, AcceptLoss { retypes: false }]].concat(),
+        [&fetched[..], &[Backup, withdrawals[0], Restore, AcceptLoss { retypes: true }]].concat(),
+        [&fetched[..], &[RespeltExport, FaultyRow(STRAY_FILE)]].concat(),
+        [
+            &fetched[..],
+            &[
+                RespeltExport,
+                paper(STRAY_FILE, Form::Withdrawal, Inpatients, Spelling::WithoutZeros),
+            ],
+        ]
+        .concat(),
+        vec![WrongMerge(3, 4), paper(3, Form::Withdrawal, Inpatients, Spelling::WithoutZeros)],
+        vec![add(Survey), withdrawals[0], statistic(Survey, Mode::OptOut, 1)],
+        vec![statistic(Inpatients, Mode::OptOut, 2), FaultyRow(3)],
     ];
     let (mut failed, mut seen) = (Vec::new(), BTreeSet::new());
     for route in routes {
@@ -97,7 +133,10 @@ fn refusals_hold_through_known_routes() {
         seen.extend(life.seen.into_keys());
     }
     assert!(failed.is_empty(), "{failed:?}");
-    assert_eq!(Vec::from_iter(seen), ["deletion", "delivery", "destruction", "statistic"]);
+    assert_eq!(
+        Vec::from_iter(seen),
+        ["deletion", "delivery", "destruction", "loss", "statistic", "wallet"]
+    );
 }
 
 struct Life {
@@ -109,6 +148,11 @@ struct Life {
     done: usize,
     /// Whether the week has passed in which a steward may complete a restore.
     has_waited: bool,
+    /// Whether the steward has accepted the loss of the last restore.
+    is_loss_accepted: bool,
+    /// Whether a restore can lose a version of a source, for which the steward has that week.
+    has_new_exports: bool,
+    years: usize,
     /// How often each claim was really checked.
     seen: BTreeMap<&'static str, usize>,
 }
@@ -123,6 +167,9 @@ impl Life {
             projects,
             done: 0,
             has_waited: false,
+            is_loss_accepted: false,
+            has_new_exports: false,
+            years: 0,
             seen,
         }
     }
@@ -133,10 +180,14 @@ impl Life {
             self.done += 1;
             self.hospital.world.chain().wait_ms(3 * DAY_MS);
             self.apply(*operation);
-            self.hospital.work();
-            self.check();
+            if !matches!(operation, Operation::Statistic { .. }) {
+                self.hospital.work();
+                self.check();
+            }
+            self.check_statistics();
         }
         self.hospital.crash_after.set(None);
+        self.hospital.export();
         self.steward.settle(&mut self.hospital);
         self.steward.undo_wrong_merges(&self.hospital);
         self.steward.settle(&mut self.hospital);
@@ -144,6 +195,8 @@ impl Life {
         self.hospital.work();
         self.has_waited = true;
         self.check();
+        self.check_statistics();
+        assert!(self.hospital.statistics.is_empty(), "a statistic still waits");
         self.check_last_study();
     }
 
@@ -156,9 +209,9 @@ impl Life {
         }
         self.hospital.turn();
         for person in (1..=ALL).filter(|person| person % 7 != 0).chain([STRAY_FILE]) {
-            self.file(person, Form::Consent, System::Inpatients);
+            self.file(person, Form::Consent, System::Inpatients, Spelling::Exact);
         }
-        self.hospital.import(&self.hospital.archive, false);
+        self.hospital.import(&self.hospital.archive, Entry::Plain);
     }
 
     fn apply(&mut self, operation: Operation) {
@@ -166,18 +219,23 @@ impl Life {
         match operation {
             Operation::AddDataset { system, is_declared } => self.add_dataset(system, is_declared),
             Operation::Export => {
-                hospital.people = ALL;
-                hospital.systems.iter().for_each(|system| system.export(hospital.home(), ALL));
+                (hospital.people, self.has_new_exports) = (ALL, true);
+                hospital.export();
             }
-            Operation::Paper { person, form, at, is_at_desk } => {
-                let paper = self.file(person, form, at);
+            Operation::RespeltExport => {
+                System::Inpatients.export(hospital.home(), hospital.people, Spelling::WithoutZeros);
+                self.has_new_exports = true;
+            }
+            Operation::Paper { person, form, at, is_at_desk, spelling } => {
+                let paper = self.file(person, form, at, spelling);
                 if !(is_at_desk && self.hospital.enter_at_desk(&paper)) {
-                    self.hospital.import(&[paper], false);
+                    self.hospital.import(&[paper], Entry::Plain);
                 }
             }
             Operation::FaultyRow(person) => {
-                let paper = self.file(person, Form::Withdrawal, System::Inpatients);
-                self.hospital.import(&[paper], true);
+                let paper =
+                    self.file(person, Form::Withdrawal, System::Inpatients, Spelling::Exact);
+                self.hospital.import(&[paper], Entry::Faulty);
             }
             Operation::Online(person, signed) => {
                 hospital.sign(person, signed);
@@ -187,6 +245,11 @@ impl Life {
                     Signed::Denial => Decision::Refusal,
                 };
                 self.reference.decide(person, decision);
+            }
+            Operation::OpenWallet(person, at) => hospital.open_wallet(person, at),
+            Operation::YearPasses if self.years < MAX_YEARS => {
+                self.years += 1;
+                hospital.world.chain().wait_ms(YEAR_MS);
             }
             Operation::Merge => {
                 self.steward.merge_stray_file(hospital);
@@ -206,16 +269,19 @@ impl Life {
                     ));
                 }
             }
-            Operation::Statistic { system, mode } if hospital.systems.contains(&system) => {
-                for person in statistic(hospital, system, mode) {
-                    assert!(self.reference.may_release(person, mode), "a statistic has {person}");
-                    self.note("statistic");
-                }
+            Operation::Statistic { system, mode, turns } if hospital.systems.contains(&system) => {
+                let statistic = Statistic::submit(hospital, system, mode);
+                hospital.statistics.extend(statistic);
+                (0..turns).for_each(|_| hospital.turn());
             }
-            Operation::Statistic { .. } => {}
+            Operation::Statistic { .. } | Operation::YearPasses => {}
             Operation::Crash(points) => hospital.crash_after.set(Some(points)),
             Operation::Backup => hospital.back_up(),
-            Operation::Restore => hospital.restore(),
+            Operation::Restore => {
+                hospital.restore();
+                self.is_loss_accepted = false;
+            }
+            Operation::AcceptLoss { retypes } => self.accept_loss(retypes),
             Operation::LoseReleases => hospital.lose_releases(),
             Operation::ReplaceWallet(person) => hospital.replace_wallet(person),
             Operation::RequestAgain(number)
@@ -246,31 +312,44 @@ impl Life {
         }
     }
 
+    fn accept_loss(&mut self, retypes: bool) {
+        if !self.hospital.keeper.unrecovered().lacks_decisions {
+            return;
+        }
+        // Until the archive is found, a statistic may have those whose refusals are lost.
+        self.hospital.statistics.drain(..).for_each(|it| it.cancel(&self.hospital.world));
+        Steward::accept_loss(&mut self.hospital, retypes);
+        self.is_loss_accepted = true;
+        self.note("loss");
+    }
+
     fn add_dataset(&mut self, system: System, is_declared: bool) {
         let hospital = &mut self.hospital;
         if hospital.systems.contains(&system) {
             return;
         }
-        system.export(hospital.home(), hospital.people);
+        system.export(hospital.home(), hospital.people, Spelling::Exact);
         if is_declared {
             Steward::declare(hospital, system);
         }
         hospital.systems.push(system);
         hospital.restart();
         // These systems have forms of their own, here of people who have never said anything else.
-        if matches!(system, System::Checkups | System::Warehouse) {
+        if matches!(system, System::Checkups | System::Warehouse | System::Registry) {
             let willing = (5..=FIRST).filter(|it| self.reference.must_release(*it, Mode::OptIn));
             let papers = Vec::from_iter(willing).into_iter();
-            let papers = Vec::from_iter(papers.map(|it| self.file(it, Form::Consent, system)));
-            self.hospital.import(&papers, false);
+            let papers = Vec::from_iter(
+                papers.map(|it| self.file(it, Form::Consent, system, Spelling::Exact)),
+            );
+            self.hospital.import(&papers, Entry::Plain);
         }
     }
 
     /// A person signs a form, which the hospital files under their number in a system.
-    fn file(&mut self, person: Person, form: Form, at: System) -> Paper {
-        // Nothing can connect a consent at the survey with a later refusal at the hospital.
+    fn file(&mut self, person: Person, form: Form, at: System, spelling: Spelling) -> Paper {
+        // Nothing can connect a consent in an anonymous system with a later refusal elsewhere.
         let has_file = person <= self.hospital.people && self.hospital.systems.contains(&at);
-        let at = if has_file && at != System::Survey { at } else { System::Inpatients };
+        let at = if has_file && !at.is_anonymous() { at } else { System::Inpatients };
         if at == System::Checkups && !self.hospital.declared.contains(&at) {
             self.steward.misused.insert(at.number(person));
         }
@@ -280,13 +359,17 @@ impl Life {
             Form::Withdrawal | Form::Objection => Decision::Refusal,
         };
         self.reference.decide(person, decision);
-        let paper = Paper { person, form, at, signed_ms: self.hospital.world.chain().now_ms() };
+        let spelling = if decision == Decision::Refusal { spelling } else { Spelling::Exact };
+        let signed_ms = self.hospital.world.chain().now_ms();
+        let paper = Paper { person, form, at, spelling, signed_ms };
         self.hospital.archive.push(paper);
         paper
     }
 
     fn check(&mut self) {
+        self.check_wallets();
         let (hospital, mut seen) = (&self.hospital, Vec::new());
+        let has_time = !self.has_waited && (!self.is_loss_accepted || self.has_new_exports);
         for project in &self.projects {
             let (system, mode) = (project.system, project.mode);
             if let Some(rows) = project.access(hospital) {
@@ -312,7 +395,7 @@ impl Life {
                 }
                 // Meanwhile nothing more can be fetched.
                 Duty::Delete(_) if must_destroy || Steward::is_needed(hospital) => {}
-                Duty::Delete(_) if project.is_forgotten(hospital) && !self.has_waited => {}
+                Duty::Delete(_) if has_time && project.is_forgotten(hospital) => {}
                 Duty::Delete(pseudonyms) => {
                     let untold = &pseudonyms - &project.must_delete(hospital);
                     let people = Vec::from_iter(untold.iter().map(|it| project.holding.people[it]));
@@ -322,6 +405,33 @@ impl Life {
             }
         }
         seen.into_iter().for_each(|what| self.note(what));
+    }
+
+    fn check_wallets(&mut self) {
+        let Self { hospital, steward, reference, projects, seen, .. } = self;
+        projects.iter_mut().for_each(|project| project.note_deliveries(hospital));
+        // Until the steward has acted, a number may stand for two people, or a merge may be lost.
+        if Steward::is_needed(hospital) {
+            return;
+        }
+        for wallet in &hospital.readers {
+            if !steward.confused.iter().any(|other| reference.is_same(wallet.person, *other)) {
+                match wallet.check(hospital, projects, reference) {
+                    0 => {}
+                    compared => *seen.entry("wallet").or_default() += compared,
+                }
+            }
+        }
+    }
+
+    fn check_statistics(&mut self) {
+        for mut statistic in std::mem::take(&mut self.hospital.statistics) {
+            match statistic.check(&self.hospital.world, &self.reference) {
+                Stage::Open => self.hospital.statistics.push(statistic),
+                Stage::Answered => self.note("statistic"),
+                Stage::Failed => {}
+            }
+        }
     }
 
     /// A new study on the latest dataset gets all who must be released, and nobody who must not.

@@ -3,7 +3,7 @@
 use medveil_ledger::Digest;
 
 use super::reference::{Mode, Person};
-use super::sources::{FIRST, STRAY_FILE, System};
+use super::sources::{FIRST, STRAY_FILE, Spelling, System};
 
 /// A form on paper.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,16 +42,23 @@ pub enum Operation {
     },
     /// The next exports have newcomers.
     Export,
+    /// The next export of inpatients has lost its leading zeros.
+    RespeltExport,
     /// A form under a system's number: in an import, or at the front desk.
     Paper {
         person: Person,
         form: Form,
         at: System,
         is_at_desk: bool,
+        /// How a refusal's number is typed. A consent counts only under the exact one.
+        spelling: Spelling,
     },
     /// A withdrawal in a row that cannot be read.
     FaultyRow(Person),
     Online(Person, Signed),
+    /// A patient gets a wallet under their number in a system, and only reads it.
+    OpenWallet(Person, System),
+    YearPasses,
     /// The steward finds whose the stray file is.
     Merge,
     /// The steward takes two people for one.
@@ -70,15 +77,22 @@ pub enum Operation {
     Fetch(usize),
     /// A person of the recipient deletes what the ledger has ordered, and attests it.
     Comply(usize),
+    /// The next operation follows after this many turns of the custodian, and so meets the job.
     Statistic {
         system: System,
         mode: Mode,
+        turns: usize,
     },
     End(usize, Ending),
     /// The custodian is killed at this point of its next turn.
     Crash(usize),
     Backup,
     Restore,
+    /// The steward accepts the loss of decisions, with the refusals typed anew or without any, and
+    /// finds the archive afterwards.
+    AcceptLoss {
+        retypes: bool,
+    },
     /// The files of all releases are lost, and the databases are not.
     LoseReleases,
     ReplaceWallet(Person),
@@ -95,8 +109,8 @@ impl Generator {
         Self { seed, draws: 0 }
     }
 
-    /// A life that begins with a second dataset, a backup and a fetched release, so that few
-    /// operations are wasted.
+    /// A life that begins with a second dataset, a fetched release, a wallet and a backup, so that
+    /// few operations are wasted.
     pub fn life(&mut self, length: usize) -> Vec<Operation> {
         let second = self.pick(&System::ALL[1..]);
         let (system, mode) = (self.pick(&[System::Inpatients, second]), self.mode());
@@ -104,23 +118,31 @@ impl Generator {
             Operation::AddDataset { system: second, is_declared: self.chance(2) },
             Operation::Request { system, mode, destroys: self.chance(5) },
             Operation::Fetch(0),
+            Operation::OpenWallet(self.person(), self.pick(&[System::Inpatients, second])),
             Operation::Backup,
         ];
         let systems = [System::Inpatients, second, second, self.pick(&System::ALL)];
-        life.extend((0..length).map(|_| self.operation(&systems)));
+        for _ in 0..length {
+            life.push(self.operation(&systems));
+            if matches!(life.last(), Some(Operation::Restore)) && self.chance(2) {
+                life.push(Operation::AcceptLoss { retypes: self.chance(2) });
+            }
+        }
         life
     }
 
     fn operation(&mut self, systems: &[System]) -> Operation {
         let (system, person, project) = (self.pick(systems), self.person(), self.below(4));
-        match self.below(40) {
+        match self.below(48) {
             0 => Operation::AddDataset { system: systems[3], is_declared: self.chance(2) },
             1 => Operation::Export,
             2..=8 => {
                 use Form::*;
                 let form = self.pick(&[Consent, Narrower, Withdrawal, Withdrawal, Objection]);
                 let at = self.pick(&[System::Inpatients, system]);
-                Operation::Paper { person, form, at, is_at_desk: self.chance(3) }
+                let spelling =
+                    self.pick(&[Spelling::Exact, Spelling::WithoutZeros, Spelling::Grouped]);
+                Operation::Paper { person, form, at, is_at_desk: self.chance(3), spelling }
             }
             9..=11 => Operation::FaultyRow(person),
             12..=15 => {
@@ -136,7 +158,9 @@ impl Generator {
             24 => Operation::OrderDelivery(project),
             25..=27 => Operation::Fetch(project),
             28 => Operation::Comply(project),
-            29 => Operation::Statistic { system, mode: self.mode() },
+            29 | 40..=41 => {
+                Operation::Statistic { system, mode: self.mode(), turns: self.below(4) }
+            }
             30..=31 => {
                 use Ending::*;
                 let endings = [Cancelled, Cancelled, ContractClosed, OrderedByRegulator, Expired];
@@ -147,7 +171,11 @@ impl Generator {
             34..=36 => Operation::Restore,
             37 => Operation::LoseReleases,
             38 => Operation::ReplaceWallet(person),
-            _ => Operation::RetireDataKey(project),
+            39 => Operation::RetireDataKey(project),
+            42..=43 => Operation::OpenWallet(person, system),
+            44..=45 => Operation::YearPasses,
+            46 => Operation::RespeltExport,
+            _ => Operation::AcceptLoss { retypes: self.chance(2) },
         }
     }
 

@@ -1,21 +1,18 @@
 //! The recipients: their projects, what they fetch, and what the ledger tells them.
 
-use std::collections::BTreeSet;
-use std::fs;
+use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_custodian::ledger;
 use medveil_custodian::project::deletion_list;
-use medveil_jobs::Query;
 use medveil_ledger::action::*;
-use medveil_ledger::answer_rules::{AnswerPlan, AnswerRules, Preset};
 use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::custody::Custody;
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::state::project::Deliveries;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::RequestStatus;
-use medveil_ledger::terms::{ConsentMode, OnWithdrawal, ReleaseModel, Terms};
+use medveil_ledger::terms::{ConsentMode, OnWithdrawal, Terms};
 use medveil_ledger::*;
-use medveil_vault::committee::OneTimeSecret;
 
 use super::hospital::Hospital;
 use super::operations::Ending;
@@ -26,17 +23,17 @@ use crate::world::{HOSPITAL, REGULATOR, ask, research};
 
 /// The node of a recipient has the key with this number more than its administrator.
 pub const NODE_KEY: u8 = 100;
-/// The member that asks for statistics.
-const ASKER: u8 = 5;
 
 pub struct Project {
     pub system: System,
     pub mode: Mode,
     pub holding: Holding,
+    /// The people in each version that custody has had.
+    pub delivered: BTreeMap<u64, BTreeSet<Person>>,
     recipient: u8,
     contract: ContractId,
     request: RequestId,
-    release: ReleaseId,
+    pub release: ReleaseId,
 }
 
 impl Project {
@@ -71,7 +68,8 @@ impl Project {
         (outcome == Outcome::Applied).then(|| {
             let request = RequestId(chain.last_transaction().0);
             let (release, holding) = (ReleaseId::derive(request, dataset), Holding::default());
-            Self { system, mode, holding, recipient, contract, request, release }
+            let delivered = BTreeMap::new();
+            Self { system, mode, holding, delivered, recipient, contract, request, release }
         })
     }
 
@@ -87,8 +85,26 @@ impl Project {
         // An access opens the latest version in custody.
         let object = posted.value.figures.custody.unwrap();
         let kept = (object, chain.latest::<Custody>(&object).unwrap().version);
-        let name = format!("{}.csv", self.system.marker().0);
-        let table = hospital.world.safe.kept.borrow()[&kept][&name].clone();
+        Some(self.rows(hospital, kept).unwrap())
+    }
+
+    /// Reads the new versions from custody, whether or not the recipient may have them.
+    pub fn note_deliveries(&mut self, hospital: &Hospital) {
+        let (book, known) = (&hospital.world.book, self.delivered.keys().max().copied());
+        for version in known.unwrap_or(0) + 1.. {
+            let posted = ledger::version::<Release>(book, &self.release, version).unwrap();
+            let Some(posted) = posted else { return };
+            let object = posted.value.figures.custody.unwrap();
+            let kept = ledger::at::<Custody>(book, &object, posted.height).unwrap().unwrap();
+            if let Some(rows) = self.rows(hospital, (object, kept.version)) {
+                self.delivered.insert(version, rows.into_iter().map(|(_, it)| it).collect());
+            }
+        }
+    }
+
+    fn rows(&self, hospital: &Hospital, kept: (CustodyId, u64)) -> Option<Vec<(String, Person)>> {
+        let (name, safe) = (format!("{}.csv", self.system.marker().0), &hospital.world.safe);
+        let table = safe.kept.borrow().get(&kept)?[&name].clone();
         Some(self.system.read(std::str::from_utf8(&table).unwrap()))
     }
 
@@ -198,32 +214,7 @@ impl Project {
     }
 }
 
-/// The people on whose rows the hospital begins to compute a statistic.
-pub fn statistic(hospital: &mut Hospital, system: System, mode: Mode) -> Vec<Person> {
-    let rules = AnswerRules { preset: Preset::Cms, hospitals: 1, noise: false, patience_s: 600 };
-    let contract = publish(hospital, system, mode, |terms| {
-        (terms.plan, terms.release) = (AnswerPlan::Exact(rules).to_digest(), ReleaseModel::Enclave);
-    });
-    let (table, column) = system.marker();
-    let text =
-        format!("kind = 'table'\ntitle = 't'\nfrom = '{table}'\nby = [{{ column = '{column}' }}]");
-    let question = Query::parse(&text).unwrap().to_json();
-    let mut ask = ask(contract, [hospital.dataset(system)]);
-    (ask.query, ask.epsilon) = (JobSubmit::query(&question), 0);
-    let reader = Digest(OneTimeSecret::from_bytes(&[9; 32]).key().0);
-    let outcome = hospital.world.chain().submit(&key(ASKER), JobSubmit { ask, question, reader });
-    if outcome != Outcome::Applied {
-        return Vec::new();
-    }
-    let request = RequestId(hospital.world.chain().last_transaction().0);
-    hospital.turn();
-    let tables = hospital.settings().folder.join(format!("jobs/{request}/1/tables"));
-    let rows = fs::read_to_string(tables.join(format!("{table}.csv")));
-    hospital.world.chain().submit(&key(ASKER), RequestCancel { request });
-    rows.iter().flat_map(|rows| system.read(rows)).map(|(_, person)| person).collect()
-}
-
-fn publish(
+pub fn publish(
     hospital: &Hospital,
     system: System,
     mode: Mode,

@@ -62,7 +62,7 @@ impl Reference {
         own.map(|(_, decision)| *decision)
     }
 
-    fn is_same(&self, one: Person, other: Person) -> bool {
+    pub fn is_same(&self, one: Person, other: Person) -> bool {
         self.merged.get(&one).unwrap_or(&one) == self.merged.get(&other).unwrap_or(&other)
     }
 }

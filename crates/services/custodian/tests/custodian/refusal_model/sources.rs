@@ -1,4 +1,4 @@
-//! The hospital's four systems. Each numbers the same people in its own way, and each row has a
+//! The hospital's six systems. Each numbers the same people in its own way, and each row has a
 //! laboratory value by which the test recognises its person in a release.
 
 use std::fs;
@@ -16,6 +16,7 @@ pub const FIRST: Person = 11;
 pub const ALL: Person = 14;
 /// This person has two files for inpatients, with one identity number.
 pub const TWICE_FILED: Person = 1;
+const SECOND_FILE: &str = "000101";
 /// A second file of person 2 for inpatients, with nothing that says whose it is.
 pub const STRAY_FILE: Person = 30;
 pub const STRAY_FILE_OF: Person = 2;
@@ -42,7 +43,7 @@ const MAPPING: &str = "version = 1
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum System {
-    /// The hospital's own numbers, with names and identity numbers.
+    /// The hospital's own numbers, from `000001`, with names and identity numbers.
     Inpatients,
     /// The same range of numbers for other people, with names and identity numbers.
     Checkups,
@@ -50,10 +51,50 @@ pub enum System {
     Warehouse,
     /// Numbers of its own, and nothing else.
     Survey,
+    /// The same range of numbers for yet other people, and nothing else.
+    Screening,
+    /// Numbers of its own, and identity numbers without names.
+    Registry,
+}
+
+/// The ways in which a typist or a spreadsheet writes a number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Spelling {
+    Exact,
+    WithoutZeros,
+    /// In lowercase, and with a hyphen.
+    Grouped,
+}
+
+impl Spelling {
+    pub fn of(self, number: &str) -> String {
+        match self {
+            Self::Exact => number.to_owned(),
+            Self::WithoutZeros => number.trim_start_matches('0').to_owned(),
+            Self::Grouped => format!("{}-{}", &number[..2], &number[2..]).to_lowercase(),
+        }
+    }
 }
 
 impl System {
-    pub const ALL: [Self; 4] = [Self::Inpatients, Self::Checkups, Self::Warehouse, Self::Survey];
+    pub const ALL: [Self; 6] = [
+        Self::Inpatients,
+        Self::Checkups,
+        Self::Warehouse,
+        Self::Survey,
+        Self::Screening,
+        Self::Registry,
+    ];
+
+    /// Whether nothing in its rows says who a patient is.
+    pub fn is_anonymous(self) -> bool {
+        matches!(self, Self::Survey | Self::Screening)
+    }
+
+    /// Whether the steward declares its numbers under its own name.
+    pub fn is_issuer(self) -> bool {
+        matches!(self, Self::Checkups | Self::Screening | Self::Registry)
+    }
 
     pub fn label(self) -> &'static str {
         match self {
@@ -61,6 +102,8 @@ impl System {
             Self::Checkups => "checkups",
             Self::Warehouse => "warehouse",
             Self::Survey => "survey",
+            Self::Screening => "screening",
+            Self::Registry => "registry",
         }
     }
 
@@ -68,8 +111,10 @@ impl System {
     pub fn number(self, person: Person) -> String {
         let person = u32::from(person);
         match self {
-            Self::Inpatients => (1000 + person).to_string(),
-            Self::Checkups => (1001 + (person + 2) % u32::from(ALL)).to_string(),
+            Self::Inpatients => format!("{person:06}"),
+            Self::Checkups => format!("{:06}", 1 + (person + 2) % u32::from(ALL)),
+            Self::Screening => format!("{:06}", 1 + (person + 11) % u32::from(ALL)),
+            Self::Registry => format!("R{:03}", 900 - 3 * person),
             Self::Warehouse => (500 - person).to_string(),
             Self::Survey => format!("S{:03}", 7 * person),
         }
@@ -96,13 +141,14 @@ impl System {
     }
 
     /// Writes an export with the first `people`.
-    pub fn export(self, home: &Path, people: Person) {
+    pub fn export(self, home: &Path, people: Person, spelling: Spelling) {
+        let number = |person| spelling.of(&self.number(person));
         let mut table = self.header().to_owned();
         if self == Self::Inpatients {
-            table += &self.row(TWICE_FILED).replacen("10", "20", 1);
-            table += &format!("{},,,,{}\n", self.number(STRAY_FILE), mark(STRAY_FILE));
+            table += &self.row(TWICE_FILED, &spelling.of(SECOND_FILE));
+            table += &format!("{},,,,{}\n", number(STRAY_FILE), mark(STRAY_FILE));
         }
-        table.extend((1..=people).map(|person| self.row(person)));
+        table.extend((1..=people).map(|person| self.row(person, &number(person))));
         fs::create_dir_all(home.join(self.label())).unwrap();
         fs::write(home.join(self.label()).join("visits.csv"), table).unwrap();
         if self == Self::Warehouse {
@@ -124,12 +170,13 @@ impl System {
         match self {
             Self::Inpatients | Self::Checkups => "person_id,name,birth_date,resident_id,glucose\n",
             Self::Warehouse => "person_id,person_source_value,sex,born,day,code,glucose\n",
-            Self::Survey => "person_id,glucose\n",
+            Self::Survey | Self::Screening => "person_id,glucose\n",
+            Self::Registry => "person_id,resident_id,glucose\n",
         }
     }
 
-    fn row(self, person: Person) -> String {
-        let (number, mark) = (self.number(person), mark(person));
+    fn row(self, person: Person, number: &str) -> String {
+        let mark = mark(person);
         match self {
             Self::Inpatients | Self::Checkups => {
                 let given = char::from_u32(0x5b89 + u32::from(person)).unwrap();
@@ -140,7 +187,8 @@ impl System {
                 let source = Self::Inpatients.number(person);
                 format!("{number},{source},F,1970-03-{person:02},2024-05-01,GLU,{mark}\n")
             }
-            Self::Survey => format!("{number},{mark}\n"),
+            Self::Survey | Self::Screening => format!("{number},{mark}\n"),
+            Self::Registry => format!("{number},{},{mark}\n", identity_number(person)),
         }
     }
 }

@@ -10,7 +10,7 @@ use medveil_ledger::action::DestructionOrder;
 use medveil_ledger::state::destruction::DestructionCause;
 use medveil_ledger::state::release::Release;
 
-use super::hospital::Hospital;
+use super::hospital::{Entry, Hospital};
 use super::reference::Person;
 use super::sources::{ALL, STRAY_FILE, STRAY_FILE_OF, System};
 use crate::common::key;
@@ -24,6 +24,8 @@ pub struct Steward {
     splits: BTreeSet<[String; 2]>,
     /// The inpatients' numbers under which forms of the check-up centre were entered.
     pub misused: BTreeSet<String>,
+    /// The people whom the steward has ever taken for somebody else.
+    pub confused: BTreeSet<Person>,
 }
 
 impl Steward {
@@ -41,7 +43,7 @@ impl Steward {
             }
             let lacking = hospital.keeper.unrecovered();
             if lacking.lacks_decisions {
-                hospital.import(&hospital.archive, false);
+                hospital.import(&hospital.archive, Entry::Plain);
                 continue;
             }
             for (person, account) in &hospital.accounts {
@@ -62,11 +64,21 @@ impl Steward {
         panic!("the steward cannot settle {causes:?}, {:?}", hospital.keeper.unrecovered());
     }
 
+    /// Goes on without the lost decisions, and enters the whole archive later.
+    pub fn accept_loss(hospital: &mut Hospital, retypes: bool) {
+        let refusals = hospital.archive.iter().filter(|paper| retypes && paper.is_refusal());
+        hospital.import(&Vec::from_iter(refusals.copied()), Entry::Anew);
+        hospital.work();
+        hospital.import(&hospital.archive, Entry::Plain);
+    }
+
     /// Says whose numbers a system has.
     pub fn declare(hospital: &mut Hospital, system: System) {
         let text = match system {
             System::Inpatients => "issuer = 'hospital'",
             System::Checkups => "issuer = 'checkups'",
+            System::Screening => "issuer = 'screening'",
+            System::Registry => "issuer = 'registry'",
             System::Warehouse => "columns = { person_source_value = 'hospital' }",
             System::Survey => return,
         };
@@ -88,6 +100,7 @@ impl Steward {
             hospital.keeper.store().confirm_duplicate(&pair[0], &pair[1]).unwrap();
             self.splits.retain(|split| !split.iter().all(|number| pair.contains(number)));
             self.wrong_merges.insert(pair);
+            self.confused.extend(people);
         }
     }
 
@@ -108,7 +121,7 @@ impl Steward {
     fn declare_all(&mut self, hospital: &mut Hospital) -> bool {
         let before = hospital.declared.len();
         for system in hospital.systems.clone() {
-            if system == System::Checkups && !hospital.declared.contains(&system) {
+            if system.is_issuer() && !hospital.declared.contains(&system) {
                 destroy_releases(hospital, system);
             }
             Self::declare(hospital, system);
@@ -116,7 +129,7 @@ impl Steward {
         let has_declared = hospital.declared.len() > before;
         if has_declared {
             hospital.work();
-            hospital.import(&hospital.archive, false);
+            hospital.import(&hospital.archive, Entry::Plain);
         }
         has_declared
     }
@@ -133,19 +146,21 @@ impl Steward {
             (HoldCause::ConflictingRecords | HoldCause::SharedNumbers, _) => {
                 let numbers = hold.patient.iter().chain(&hold.possible_ids);
                 retract_consents(hospital, numbers.filter(|id| self.misused.contains(*id)));
-                hospital.import(&hospital.archive, false);
+                hospital.import(&hospital.archive, Entry::Plain);
             }
-            // Nobody can find the stray file's person elsewhere.
-            (HoldCause::UnsearchableDataset, _) if hold.datasets != ["survey"] => {}
+            // In the other systems, it is the stray file's person whom nobody can find.
             (HoldCause::UnsearchableDataset, _) => {
-                for person in 1..=ALL {
-                    let pair = [System::Survey, System::Inpatients].map(|it| it.number(person));
-                    self.merge(hospital, pair);
+                let mut anonymous = System::ALL.into_iter().filter(|it| it.is_anonymous());
+                if let Some(system) = anonymous.find(|it| hold.datasets == [it.label()]) {
+                    for person in 1..=ALL {
+                        let pair = [system, System::Inpatients].map(|it| hospital.id(it, person));
+                        self.merge(hospital, pair);
+                    }
                 }
             }
             // Rows that are not in the register, or changes that a restore has lost.
             _ => {
-                hospital.import(&hospital.archive, false);
+                hospital.import(&hospital.archive, Entry::Plain);
                 for pair in self.merges.clone() {
                     self.merge(hospital, pair);
                 }
