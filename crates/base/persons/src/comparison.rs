@@ -2,50 +2,58 @@
 //! cannot be looked up.
 //!
 //! Numbers that are known to have one issuer form a *series*. A refuser can be looked for in a
-//! dataset if each of its patients shares a [`Clue`] with them: a number of the same series, an
+//! dataset if each of its patients shares a *clue* with them: a number of the same series, an
 //! identity number, or a name and a birth date.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::demographics::{Demographics, Trust};
-use super::issuer::{Declaration, Issuer};
-use super::overlap::{Numbering, Overlap};
-use super::roster::Roster;
-use crate::store::{Store, StoreError};
+use crate::demographics::{Demographics, Trust};
+use crate::directory::Directory;
+use crate::issuer::Issuer;
+use crate::overlap::{Numbering, Overlap};
+use crate::roster::Roster;
 
 /// The most ids that stand as examples of a finding.
-pub(super) const EXAMPLES: usize = 10;
+pub const EXAMPLES: usize = 10;
 
 /// A dataset in a comparison.
-pub(crate) struct Side {
-    pub(crate) label: String,
-    pub(crate) declaration: Declaration,
-    pub(crate) roster: Roster,
+pub struct Side {
+    pub label: String,
+    /// The issuer of its patient column, if the steward has stated it.
+    pub issuer: Option<Issuer>,
+    /// The issuers of its declared further columns.
+    pub columns: BTreeMap<String, Issuer>,
+    /// Whether it is the hospital's first dataset, whose numbers `hospital` stands for.
+    pub is_first: bool,
+    pub roster: Roster,
 }
 
 /// The ids that two datasets share, in their patient columns or through a further one.
-pub(crate) struct Pair {
+pub struct Pair {
     /// If they are equal, two columns of one dataset give an id to different patients.
-    pub(crate) labels: [String; 2],
-    pub(crate) numbering: Numbering,
-    pub(super) overlap: Overlap,
+    pub labels: [String; 2],
+    pub numbering: Numbering,
+    pub overlap: Overlap,
 }
 
 #[derive(Default)]
-pub(crate) struct Comparison {
-    pub(crate) pairs: Vec<Pair>,
+pub struct Comparison {
+    pub pairs: Vec<Pair>,
+    /// The labels of the further datasets whose issuer neither the steward nor the records show.
+    /// A consent under one of their numbers may be a stranger's.
+    pub unstated: BTreeSet<String>,
     series: Series,
     /// For each dataset, the sets of clues that its patients have, each with its first patients.
     clues: BTreeMap<String, BTreeMap<BTreeSet<Clue>, Vec<String>>>,
 }
 
 /// A dataset in which a refuser is not found, and may be.
-pub(crate) struct Gap<'a> {
-    pub(crate) label: &'a str,
+pub struct Gap<'a> {
+    pub label: &'a str,
     /// Whether the dataset says who all its patients are, and only the refuser's records do not.
-    pub(crate) lies_with_refuser: bool,
+    pub lies_with_refuser: bool,
     /// The first patients who cannot be compared with the refuser. Empty if none can.
-    pub(super) examples: Vec<&'a String>,
+    pub examples: Vec<&'a String>,
 }
 
 /// Something by which two records can be told to be one person's, or two people's.
@@ -74,9 +82,9 @@ struct Series(BTreeMap<Source, Source>);
 
 impl Pair {
     /// The ids that must wait until the steward has vouched for the pair.
-    pub(crate) fn unconfirmed(&self) -> BTreeSet<String> {
+    pub fn unconfirmed(&self) -> BTreeSet<String> {
         match self.numbering {
-            Numbering::Same | Numbering::Presumed => BTreeSet::new(),
+            Numbering::Same | Numbering::Stated => BTreeSet::new(),
             Numbering::Unverified | Numbering::Contradicted => {
                 self.overlap.differing().chain(&self.overlap.unknown).cloned().collect()
             }
@@ -85,7 +93,7 @@ impl Pair {
 
     /// The ids that the steward must look at one by one. If most differ only in part, the datasets
     /// just write names or dates in two ways.
-    pub(crate) fn conflicting(&self) -> Vec<&String> {
+    pub fn conflicting(&self) -> Vec<&String> {
         match self.numbering {
             Numbering::Same => self.overlap.differing().collect(),
             _ => self.overlap.strangers.iter().collect(),
@@ -95,13 +103,13 @@ impl Pair {
 
 impl Comparison {
     /// `is_vouched_for` tells whether the steward has dismissed the doubt about two labels.
-    pub(crate) fn new(sides: &[Side], is_vouched_for: impl Fn(&[String; 2]) -> bool) -> Self {
+    pub fn new(sides: &[Side], is_vouched_for: impl Fn(&[String; 2]) -> bool) -> Self {
         let mut comparison = Self::default();
         for (at, side) in sides.iter().enumerate() {
-            if let Some(issuer) = side.declaration.issuer {
+            if let Some(issuer) = side.issuer {
                 comparison.series.join(side.patients(), Source::Issuer(issuer));
             }
-            for (column, issuer) in &side.declaration.columns {
+            for (column, issuer) in &side.columns {
                 comparison.series.join(side.column(column), Source::Issuer(*issuer));
             }
             comparison.compare_own_columns(side);
@@ -111,6 +119,17 @@ impl Comparison {
                 comparison.compare_columns(earlier, side, &is_vouched_for);
             }
         }
+
+        // Only a statement, or evidence, leads to the series of the hospital.
+        let first = sides.iter().filter(|side| side.is_first).map(Side::patients);
+        let hospital = first.chain([Source::Issuer(Issuer::default())]);
+        let hospital = Vec::from_iter(hospital.map(|source| comparison.series.find(source)));
+        for side in sides.iter().filter(|side| side.issuer.is_none()) {
+            if !hospital.contains(&comparison.series.find(side.patients())) {
+                comparison.unstated.insert(side.label.clone());
+            }
+        }
+
         for side in sides {
             let mut clues = BTreeMap::<_, Vec<String>>::new();
             for patient in &side.roster.patients {
@@ -123,17 +142,17 @@ impl Comparison {
     }
 
     /// The datasets in which the person with these ids is not found, and may be.
-    pub(crate) fn unsearchable<'a>(
+    pub fn unsearchable<'a, D: Directory>(
         &self,
-        store: &Store,
+        directory: &D,
         ids: impl IntoIterator<Item = &'a str>,
-    ) -> Result<Vec<Gap<'_>>, StoreError> {
+    ) -> Result<Vec<Gap<'_>>, D::Error> {
         if self.clues.len() < 2 {
             return Ok(Vec::new());
         }
         let (mut clues, mut found_in) = (BTreeSet::new(), BTreeSet::new());
         for id in ids {
-            for (label, records) in store.demographics(id)? {
+            for (label, records) in directory.demographics(id)? {
                 clues.extend(self.own_clues(&label, &records));
                 found_in.insert(label);
             }
@@ -166,7 +185,7 @@ impl Comparison {
         let others = side.roster.patients.values().flat_map(|found| &found.others);
         let ambiguous = others.filter(|other| other.trust == Trust::Ambiguous);
         overlap.unknown.extend(ambiguous.map(|other| other.id.clone()));
-        if overlap.len() > 0 && side.declaration.issuer.is_none() {
+        if overlap.count() > 0 && side.issuer.is_none() {
             let labels = [side.label.clone(), side.label.clone()];
             self.pairs.push(Pair { labels, numbering: Numbering::Unverified, overlap });
         }
@@ -184,14 +203,10 @@ impl Comparison {
                 overlap.add(id, own, theirs);
             }
         }
-        if overlap.len() == 0 {
+        if overlap.count() == 0 {
             return;
         }
-        // The dataset that does not say who its patients are is the one in doubt.
-        let is_stated = [one, other].map(|side| side.declaration.issuer.is_some());
-        let is_stated = is_stated.contains(&true)
-            && (is_stated[0] || one.names_patients())
-            && (is_stated[1] || other.names_patients());
+        let is_stated = one.is_stated_beside(other) && other.is_stated_beside(one);
         let pair =
             Pair { labels: one.with(other), numbering: overlap.numbering(is_stated), overlap };
         if pair.unconfirmed().is_empty() || is_vouched_for(&pair.labels) {
@@ -219,8 +234,8 @@ impl Comparison {
             }
         }
         for ((column, trust), overlap) in overlaps {
-            let pair =
-                Pair { labels: one.with(other), numbering: overlap.numbering(true), overlap };
+            let numbering = overlap.numbering(other.issuer.is_some() || other.is_first);
+            let pair = Pair { labels: one.with(other), numbering, overlap };
             if pair.unconfirmed().is_empty() || is_vouched_for(&pair.labels) {
                 self.series.join(one.column(column), other.patients());
             }
@@ -265,12 +280,23 @@ impl Comparison {
 }
 
 impl Side {
+    /// Whether one of its columns has this issuer's numbers.
+    pub fn names(&self, issuer: Issuer) -> bool {
+        self.issuer.unwrap_or_default() == issuer || self.columns.values().any(|own| *own == issuer)
+    }
+
     fn patients(&self) -> Source {
         Source::Patients(self.label.clone())
     }
 
     fn column(&self, name: &str) -> Source {
         Source::Column(self.label.clone(), name.to_owned())
+    }
+
+    /// Whether its issuer is known. The first dataset's is the hospital, unless the `other` looks
+    /// more like the hospital's registration, because only that says who its patients are.
+    fn is_stated_beside(&self, other: &Self) -> bool {
+        self.issuer.is_some() || self.is_first && (self.names_patients() || !other.names_patients())
     }
 
     fn names_patients(&self) -> bool {

@@ -2,24 +2,23 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::demographics::{ByNumber, Demographics, Likeness, Trust};
-use super::issuer::Declaration;
-use super::overlap::Overlap;
-use super::resolve::MAX_SHARERS;
-use crate::reason::Reason;
+use crate::demographics::{Demographics, Likeness, Trust};
+use crate::issuer::Issuer;
+use crate::overlap::Overlap;
+use crate::person::MAX_SHARERS;
 
 /// It has hashes of names and birth dates, but the ids themselves.
 #[derive(Default)]
 pub struct Roster {
-    pub(super) patients: BTreeMap<String, Demographics>,
+    pub patients: BTreeMap<String, Demographics>,
     /// The undeclared columns that seem to hold a number of the patient.
-    pub(super) candidates: Vec<String>,
+    pub candidates: Vec<String>,
 }
 
 impl Roster {
     /// Gives the records their ids, and drops the further numbers that connect nobody.
-    pub(super) fn new(records: ByNumber<'_>, declaration: &Declaration) -> Self {
-        let issuer = declaration.own_issuer();
+    pub fn new(records: BTreeMap<&str, Demographics>, stated: Option<Issuer>) -> Self {
+        let issuer = stated.unwrap_or_default();
         let mut patients: BTreeMap<String, Demographics> =
             records.into_iter().map(|(number, found)| (issuer.id(number).into(), found)).collect();
 
@@ -33,7 +32,7 @@ impl Roster {
             found.others.retain(|other| other.id != *id && sharers[&other.id].0 <= MAX_SHARERS);
             for other in found.others.iter_mut().filter(|other| sharers[&other.id].1) {
                 // Only the steward can say that both columns have one issuer.
-                if declaration.issuer.is_none() || other.trust != Trust::Declared {
+                if stated.is_none() || other.trust != Trust::Declared {
                     other.trust = Trust::Ambiguous;
                 }
             }
@@ -41,25 +40,9 @@ impl Roster {
         Self { patients, candidates: Vec::new() }
     }
 
-    /// Notes the `columns` that were seen, and refuses a declaration that names any other.
-    pub(super) fn with_columns(
-        mut self,
-        columns: SeenColumns,
-        declaration: &Declaration,
-    ) -> Result<Self, Reason> {
-        if let Some(name) = declaration.columns.keys().find(|it| !columns.declared.contains(it)) {
-            let fault = format!("no table of patients has the declared column `{name}`");
-            return Err(Reason::Source { fault });
-        }
-        self.candidates = columns.candidates;
-        self.candidates.sort();
-        self.candidates.dedup();
-        Ok(self)
-    }
-
     /// The number of ids that stand for other people than in an `earlier` export, as when a
     /// warehouse is loaded anew. A correction changes one fact, and does not count.
-    pub(super) fn count_renumbered(&self, earlier: &Self) -> usize {
+    pub fn count_renumbered(&self, earlier: &Self) -> usize {
         let (mut certain, mut overlap) = (0, Overlap::default());
         for (id, now) in &self.patients {
             let Some(before) = earlier.patients.get(id) else { continue };
@@ -75,14 +58,6 @@ impl Roster {
         let strangers = if overlap.is_independent() { overlap.count_strangers() } else { 0 };
         if strangers >= MANY { strangers.max(certain) } else { certain }
     }
-}
-
-/// The columns of further numbers that the tables of a dataset have.
-#[derive(Default)]
-pub(super) struct SeenColumns {
-    /// By their names in the declaration.
-    pub(super) declared: Vec<String>,
-    pub(super) candidates: Vec<String>,
 }
 
 const MANY: usize = 5;
