@@ -16,7 +16,10 @@ use medveil_node::{
     Custody,
     index::{ObjectFilter, Page},
 };
-use medveil_protocol::care::{Referral, ReferralCode, ReferralRequest};
+use medveil_protocol::{
+    Empty,
+    care::{Referral, ReferralCode, ReferralRequest},
+};
 use serde::de::DeserializeOwned;
 
 use crate::{
@@ -33,24 +36,44 @@ const MAX_BODY: usize = 4 << 10;
 /// Issues a code to the patient, a guardian, or the staff of the patient's hospital.
 pub(crate) async fn refer(State(app): State<App>, request: Request) -> Result<Response, Problem> {
     let (session, custody, body) = read::<ReferralRequest>(&app, request).await?;
-    if session.organisation != custody.organisation() {
-        return Err(Problem::of("access.own_node"));
-    }
-    let subject = match (body.record, body.patient.unwrap_or(session.account)) {
-        (Some(record), _) if session.roles.has(Role::Steward) => Subject::Record(record),
-        (None, handle)
-            if session.roles.has(Role::Patient) && acts_for(&app, &session, handle).await? =>
-        {
-            Subject::Handle(handle)
-        }
-        _ => {
-            let detail = "staff name a record number, and patients themselves or their wards";
-            return Err(Problem::of("access.role").detail(detail));
-        }
-    };
+    let subject = subject(&app, &session, custody, &body).await?;
     let slip = custody.refer(subject, (body.recipient, body.purpose)).await?;
     tracing::info!(account = %session.account, recipient = %body.recipient, "referral code issued");
     Ok(reply::json(&slip))
+}
+
+/// Answers like [`refer`], without issuing a code.
+pub(crate) async fn check(State(app): State<App>, request: Request) -> Result<Response, Problem> {
+    let (session, custody, body) = read::<ReferralRequest>(&app, request).await?;
+    let subject = subject(&app, &session, custody, &body).await?;
+    custody.check_referral(subject, (body.recipient, body.purpose)).await?;
+    Ok(reply::json(&Empty::default()))
+}
+
+/// The patient of a request, if the visitor may ask for them.
+async fn subject(
+    app: &App,
+    session: &Session,
+    custody: &Custody,
+    request: &ReferralRequest,
+) -> Result<Subject, Problem> {
+    if session.organisation != custody.organisation() {
+        return Err(Problem::of("access.own_node"));
+    }
+    match (&request.record, request.patient.unwrap_or(session.account)) {
+        (Some(record), _) if session.roles.has(Role::Steward) => {
+            Ok(Subject::Record(record.clone()))
+        }
+        (None, handle)
+            if session.roles.has(Role::Patient) && acts_for(app, session, handle).await? =>
+        {
+            Ok(Subject::Handle(handle))
+        }
+        _ => {
+            let detail = "staff name a record number, and patients themselves or their wards";
+            Err(Problem::of("access.role").detail(detail))
+        }
+    }
 }
 
 /// Binds a code to the doctor who enters it.

@@ -14,12 +14,17 @@ use medveil_ledger::{
     state::{account::Account, parameters::Parameters, trail::TrailEntry},
 };
 use medveil_protocol::{
-    build,
-    front_desk::{MAY_INVITE, PaperForm, PatientInvitation, PatientLookup},
+    Empty, build,
+    choices::FormWithdrawal,
+    front_desk::{FormUndo, MAY_INVITE, PaperForm, PatientInvitation, PatientLookup},
 };
 
 use crate::{
-    access::{find, own_staff::OwnStaff},
+    access::{
+        acts_for, find,
+        level::Role,
+        own_staff::{OwnStaff, signed_in},
+    },
     app::App,
     problem::Problem,
     reply,
@@ -32,22 +37,54 @@ const REGISTER_RULES: u64 = 3;
 pub(crate) async fn lookup(State(app): State<App>, request: Request) -> Result<Response, Problem> {
     let OwnStaff { custody, account, body } =
         OwnStaff::<PatientLookup>::read(&app, request, MAX_BODY).await?;
-    tracing::info!(%account, "front desk: patient lookup");
-    Ok(reply::json(&served(custody.front_desk(move |desk| desk.file(&body.record)).await)?))
+    let file = served(custody.front_desk(account, move |desk| desk.look_up(&body)).await)?;
+    tracing::info!(%account, card = ?file.card, "front desk: patient lookup");
+    Ok(reply::json(&file))
 }
 
 pub(crate) async fn record(State(app): State<App>, request: Request) -> Result<Response, Problem> {
     let OwnStaff { custody, account, body } =
         OwnStaff::<PaperForm>::read(&app, request, MAX_BODY).await?;
-    if find::<Parameters>(&app, &()).await?.is_none_or(|found| found.rules < REGISTER_RULES) {
-        return Err(Problem::of("front_desk.rules"));
-    }
-    let outcome = custody.front_desk(move |desk| {
+    require_register(&app).await?;
+    let outcome = custody.front_desk(account, move |desk| {
         desk.record(&body).inspect(|outcome| {
             tracing::info!(%account, recorded = outcome.recorded, "front desk: form submitted");
         })
     });
     Ok(reply::json(&served(outcome.await)?))
+}
+
+pub(crate) async fn undo(State(app): State<App>, request: Request) -> Result<Response, Problem> {
+    let OwnStaff { custody, account, body } =
+        OwnStaff::<FormUndo>::read(&app, request, MAX_BODY).await?;
+    let file = custody.front_desk(account, move |desk| {
+        let is_undone = desk.undo(&body.record, body.decision)?;
+        tracing::info!(%account, is_undone, "front desk: undo of a form requested");
+        is_undone.then(|| desk.file(&body.record)).transpose()
+    });
+    Ok(reply::json(&served(file.await)?.ok_or_else(|| Problem::of("front_desk.no_undo"))?))
+}
+
+/// Records a withdrawal that the patient or a guardian has asked for.
+pub(crate) async fn withdraw(
+    State(app): State<App>,
+    request: Request,
+) -> Result<Response, Problem> {
+    let (session, body) = signed_in::<FormWithdrawal>(&app, request, MAX_BODY).await?;
+    if !session.roles.has(Role::Patient) || !acts_for(&app, &session, body.patient).await? {
+        return Err(
+            Problem::of("access.role").detail("this is for the patient and their guardians")
+        );
+    }
+    let custody = app.custody().filter(|custody| custody.organisation() == session.organisation);
+    let custody = custody.ok_or_else(|| Problem::of("access.own_node"))?;
+    let is_found =
+        custody.front_desk(session.account, move |desk| desk.withdraw(body.patient, body.decision));
+    if !served(is_found.await)? {
+        return Err(Problem::of("object.not_found"));
+    }
+    tracing::info!(account = %session.account, "a paper consent was withdrawn online");
+    Ok(reply::json(&Empty::default()))
 }
 
 pub(crate) async fn invite(State(app): State<App>, request: Request) -> Result<Response, Problem> {
@@ -59,11 +96,34 @@ pub(crate) async fn invite(State(app): State<App>, request: Request) -> Result<R
     if !may_invite(&app, custody.organisation(), account).await? {
         return Err(Problem::of("front_desk.not_authorised"));
     }
-    let invitation = served(custody.front_desk(move |desk| desk.invite(&body.record)).await)?;
+    let invitation =
+        served(custody.front_desk(account, move |desk| desk.invite(&body.record)).await)?;
     let (code, until_ms) = invitation.ok_or_else(|| Problem::of("front_desk.no_invitation"))?;
     tracing::info!(%account, "front desk: enrolment code issued");
     let code = code.text().as_str().to_owned().into();
     Ok(reply::json(&build!(PatientInvitation { code, page, until_ms })))
+}
+
+pub(crate) async fn cancel(State(app): State<App>, request: Request) -> Result<Response, Problem> {
+    let OwnStaff { custody, account, body } =
+        OwnStaff::<PatientLookup>::read(&app, request, MAX_BODY).await?;
+    if !may_invite(&app, custody.organisation(), account).await? {
+        return Err(Problem::of("front_desk.not_authorised"));
+    }
+    require_register(&app).await?;
+    let file = custody.front_desk(account, move |desk| {
+        let is_cancelled = desk.cancel_code(&body.record)?;
+        tracing::info!(%account, is_cancelled, "front desk: cancellation of a code requested");
+        is_cancelled.then(|| desk.file(&body.record)).transpose()
+    });
+    Ok(reply::json(&served(file.await)?.ok_or_else(|| Problem::of("front_desk.no_code"))?))
+}
+
+async fn require_register(app: &App) -> Result<(), Problem> {
+    if find::<Parameters>(app, &()).await?.is_none_or(|found| found.rules < REGISTER_RULES) {
+        return Err(Problem::of("front_desk.rules"));
+    }
+    Ok(())
 }
 
 /// A code's holder can act as the patient, so only administrators and their delegates get one.

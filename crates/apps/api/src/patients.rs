@@ -117,6 +117,23 @@ pub(crate) async fn recorded(
     Ok(reply::json(&build!(RecordedDecisions { known: true, extract, heights })))
 }
 
+/// Returns all that the person behind a handle has decided. Only their hospital's node knows.
+pub(crate) async fn choices(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    uri: Uri,
+    reader: Option<Extension<Reader>>,
+) -> Result<Response, Problem> {
+    Params::read(&uri, &[])?;
+    let handle = hex_id::<AccountId>(&id)?;
+    check_private(&app, handle, reader).await?;
+    let choices = match app.custody() {
+        Some(custody) => custody.choices(handle).await.map_err(not_ready)?,
+        None => None,
+    };
+    Ok(reply::json(&choices.ok_or_else(|| Problem::of("object.not_found"))?))
+}
+
 /// Lists whether each release includes a patient. Only their hospital's node knows.
 pub(crate) async fn releases(
     State(app): State<App>,

@@ -303,6 +303,18 @@ pub(crate) const REASONS: &[Reason] = &[
         "该患者已开通，或不在任何数据集中",
     ),
     reason(
+        "front_desk.no_undo",
+        StatusCode::CONFLICT,
+        "Only a form that the front desk recorded in the last 72 hours can be undone",
+        "只能撤销服务台在 72 小时内录入的表单",
+    ),
+    reason(
+        "front_desk.no_code",
+        StatusCode::CONFLICT,
+        "The patient has no code that can still be cancelled. Replace their passkey instead",
+        "该患者没有尚可作废的登记码，请改为更换通行密钥",
+    ),
+    reason(
         "front_desk.failed",
         StatusCode::SERVICE_UNAVAILABLE,
         "This could not be completed; retry, or ask the operator to check the log",

@@ -298,6 +298,14 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "decisions that the hospital recorded; for the patient and their hospital alone"
         "医院代录的决定，仅限患者本人及其医院",
         Op::json::<register::RecordedDecisions>();
+    patient_choices(id): Own GET "/api/v1/patients/{id}/choices" => patients::choices,
+        "a person's decisions under all their numbers; for them and their hospital alone"
+        "患者在各病案号下的全部决定，仅限患者本人及其医院",
+        Op::json::<choices::Choices>();
+    form_withdrawals(): Account POST "/api/v1/form-withdrawals" => front_desk::withdraw,
+        "withdraws a consent that was given on paper; for the patient and their guardians"
+        "撤回纸质同意书，仅限患者本人及其监护人",
+        Op::json::<Empty>().takes::<choices::FormWithdrawal>();
     patient_releases(id): Own GET "/api/v1/patients/{id}/releases" => patients::releases,
         "which releases include a patient; for them and their hospital's administrators"
         "各发布包是否包含该患者，仅限患者本人及其医院的管理员",
@@ -315,6 +323,19 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         => front_desk::invite,
         "issues an enrolment code; for authorised staff" "签发登记码，仅限获授权的本院员工",
         Op::json::<PatientInvitation>().takes::<PatientLookup>();
+    front_desk_undos(): Supervisor POST "/api/v1/front-desk/undos" => front_desk::undo,
+        "takes back a form that was recorded by mistake; for the node's own staff"
+        "撤销误录的表单，仅限本院员工",
+        Op::json::<PatientFile>().takes::<FormUndo>();
+    front_desk_cancellations(): Supervisor POST "/api/v1/front-desk/cancellations"
+        => front_desk::cancel,
+        "cancels an enrolment code that went to the wrong person; for authorised staff"
+        "作废错发的登记码，仅限获授权的本院员工",
+        Op::json::<PatientFile>().takes::<PatientLookup>();
+    care_checks(): Account POST "/api/v1/care/checks" => care::check,
+        "checks that a referral code could be issued, without issuing one"
+        "检查能否签发转诊码，但不签发",
+        Op::json::<Empty>().takes::<care::ReferralRequest>();
     care_referrals(): Account POST "/api/v1/care/referrals" => care::refer,
         "issues a referral code; for the patient and their hospital's staff"
         "签发转诊码，仅限患者本人及其医院的员工",

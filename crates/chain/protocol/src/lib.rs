@@ -35,6 +35,7 @@
 //! | [`document`], `catalogue`, `application` | what the ledger binds by salted digests |
 //! | `profile`, `overview` | the protected figures of a dataset; who sends what to whom |
 //! | `surveillance` | syndrome counts, and the health office's view |
+//! | [`choices`] | a person's decisions, and the rule that combines them |
 //! | [`reader`] | reading the ledger's state by key |
 //! | `account_key`, [`keys`], `operator_token`, `refusal` | credentials, and their errors |
 //! | `message`, `system` | how messages are declared; the clock and atomic file writes |
@@ -49,6 +50,7 @@ pub mod card;
 pub mod care;
 mod case;
 mod catalogue;
+pub mod choices;
 mod contract;
 pub mod custody;
 pub mod document;

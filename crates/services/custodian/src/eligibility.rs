@@ -3,15 +3,16 @@
 
 use medveil_ledger::decision::is_in_cohort;
 use medveil_ledger::state::Record as _;
-use medveil_ledger::state::consent::{Answer, Consent, answer};
+use medveil_ledger::state::consent::{Answer, Consent};
 use medveil_ledger::state::patient::Patient;
 use medveil_ledger::state::register::{Register, signatures_key};
 use medveil_ledger::state::request::{Obligations, Request, Subject};
 use medveil_ledger::terms::{ConsentMode, Terms};
 use medveil_ledger::vocabulary::provision::study_tag;
-use medveil_ledger::vocabulary::{Effect, Provision, Purpose, Use};
+use medveil_ledger::vocabulary::{Provision, Purpose, Use};
 use medveil_ledger::{AccountId, ConsentId, Digest, OrganisationId, Versioned};
-use medveil_protocol::register::{self, RecordedDecision, signed_consent_stands};
+use medveil_protocol::choices::{Case, History, Ruling, revocations};
+use medveil_protocol::register::{self, RecordedDecision};
 
 use crate::grant::Grant;
 use crate::ledger::{LedgerError, Prefetched, Reader, Tip, at, latest, version};
@@ -76,6 +77,17 @@ impl<'a> Eligibility<'a> {
         tie: Option<(AccountId, Digest)>,
         forms: &Forms,
     ) -> Result<bool, LedgerError> {
+        self.admits_reading(ledger, tie, forms, |consents| consents)
+    }
+
+    /// Like [`Self::admits`], with the open consents as `read` makes them out.
+    pub(crate) fn admits_reading(
+        &self,
+        ledger: &dyn Reader,
+        tie: Option<(AccountId, Digest)>,
+        forms: &Forms,
+        read: impl FnOnce(Vec<Consent>) -> Vec<Consent>,
+    ) -> Result<bool, LedgerError> {
         let (mut consents, mut tag) = (Vec::new(), None);
         if let Some((handle, salt)) = tie {
             tag = self.tag(salt);
@@ -91,71 +103,32 @@ impl<'a> Eligibility<'a> {
                 }
             }
         }
-        let mut signed = self.with_use(tag, |used| answer(&consents, used));
-        if signed == Answer::Permitted && !self.any_stands(ledger, &consents, tag, forms)? {
-            (signed, consents) = (Answer::Silent, Vec::new());
-        }
-        let admitted =
-            is_in_cohort(self.request, self.terms, self.obligations, &consents, self.time_ms, tag);
-        if forms.answer == Answer::Silent || signed != Answer::Silent {
-            return Ok(admitted);
-        }
-        match tie {
-            _ if forms.answer == Answer::Denied => Ok(false),
-            Some(tie) if !admitted => Ok(!self.has_revoked(ledger, tie)?),
-            _ => Ok(true),
-        }
-    }
-
-    /// Whether one of the signed consents permits the use, and no form overrules it.
-    fn any_stands(
-        &self,
-        ledger: &dyn Reader,
-        consents: &[Consent],
-        tag: Option<Digest>,
-        forms: &Forms,
-    ) -> Result<bool, LedgerError> {
-        let stands = |consent, is_earlier: &dyn Fn(usize) -> bool| {
-            self.with_use(tag, |used| {
-                signed_consent_stands(consent, &forms.decisions, used, self.terms.study, is_earlier)
-            })
-        };
-        // Nearly always the order does not matter, and no old block has to be read.
-        if consents.iter().any(|consent| stands(consent, &|_| false)) {
-            return Ok(true);
-        }
-        for consent in consents.iter().filter(|consent| stands(consent, &|_| true)) {
-            let signed_ms = ledger.time_ms(consent.since)?;
-            let register = at::<Register>(ledger, &self.owner, consent.since.saturating_sub(1))?;
-            let last_batch = register.map_or(0, |register| register.version);
-            let was_recorded = |index: usize| match &forms.arrival {
-                Arrival::Batches(batches) => batches[index] <= last_batch,
-                Arrival::Before => true,
-                Arrival::After => false,
+        let consents = read(consents);
+        let history = OnLedger { rule: self, ledger, handle: tie.map(|tie| tie.0), forms };
+        let ruling = self.with_use(tag, |used| {
+            let case = Case {
+                used,
+                study: self.terms.study,
+                needs_consent: self.terms.consent == ConsentMode::Required,
+                consents: &consents,
+                forms: &forms.decisions,
+                recorded: forms.answer,
             };
-            let is_earlier =
-                |index: usize| forms.decisions[index].precedes(signed_ms, was_recorded(index));
-            if stands(consent, &is_earlier) {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+            case.decide(&history)
+        })?;
+        let signed = match ruling {
+            Ruling::Recorded => return Ok(true),
+            Ruling::Refused | Ruling::Revoked => return Ok(false),
+            Ruling::Signed(_) | Ruling::Objected(_) => consents.as_slice(),
+            Ruling::Silent => &[],
+        };
+        Ok(is_in_cohort(self.request, self.terms, self.obligations, signed, self.time_ms, tag))
     }
 
     /// Whether a refusal on a form, or a signed denial without its study, would deny the use.
     pub(crate) fn is_denied_by(&self, refusal: &Provision) -> bool {
         let study = self.terms.study.map_or([0; 32], |study| study.0);
         self.with_use(Some(Digest(study)), |used| refusal.denies(used))
-    }
-
-    /// Whether the patient has withdrawn or narrowed a signed consent to any part of the use.
-    fn has_revoked(
-        &self,
-        ledger: &dyn Reader,
-        (handle, salt): (AccountId, Digest),
-    ) -> Result<bool, LedgerError> {
-        let revoked = revoked(ledger, handle, self.height)?;
-        Ok(self.with_use(self.tag(salt), |used| revoked.iter().any(|denial| denial.denies(used))))
     }
 
     /// The owner's register at the height of the selection, unless consent is waived.
@@ -205,6 +178,36 @@ impl<'a> Eligibility<'a> {
     }
 }
 
+/// The history of one patient, which is read only where it decides.
+struct OnLedger<'a> {
+    rule: &'a Eligibility<'a>,
+    ledger: &'a dyn Reader,
+    handle: Option<AccountId>,
+    forms: &'a Forms,
+}
+
+impl History for OnLedger<'_> {
+    type Error = LedgerError;
+
+    fn earlier_forms(&self, consent: &Consent) -> Result<Vec<bool>, LedgerError> {
+        let signed_ms = self.ledger.time_ms(consent.since)?;
+        let before = consent.since.saturating_sub(1);
+        let register = at::<Register>(self.ledger, &self.rule.owner, before)?;
+        let last_batch = register.map_or(0, |register| register.version);
+        let was_recorded = |index: usize| match &self.forms.arrival {
+            Arrival::Batches(batches) => batches[index] <= last_batch,
+            Arrival::Before => true,
+            Arrival::After => false,
+        };
+        let forms = self.forms.decisions.iter().enumerate();
+        Ok(forms.map(|(index, form)| form.precedes(signed_ms, was_recorded(index))).collect())
+    }
+
+    fn revoked(&self) -> Result<Vec<Provision>, LedgerError> {
+        self.handle.map_or(Ok(Vec::new()), |handle| revoked(self.ledger, handle, self.rule.height))
+    }
+}
+
 /// The original permissions of the consents that a patient has withdrawn or narrowed up to a
 /// height, as denials without an end.
 pub(crate) fn revoked(
@@ -218,13 +221,7 @@ pub(crate) fn revoked(
         if at::<Consent>(ledger, &id, height)?.is_some_and(|consent| consent.version > 1)
             && let Some(first) = version::<Consent>(ledger, &id, 1)?
         {
-            let permits =
-                first.value.provisions.iter().filter(|rule| rule.effect == Effect::Permit);
-            denials.extend(permits.map(|rule| Provision {
-                effect: Effect::Deny,
-                until_ms: u64::MAX,
-                ..rule.clone()
-            }));
+            denials.extend(revocations(&first.value));
         }
     }
     Ok(denials)

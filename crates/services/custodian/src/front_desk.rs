@@ -1,29 +1,33 @@
-//! Serves one patient at a time, beside the running custodian: paper forms and invitations.
+//! Serves one patient at a time, beside the running custodian: paper forms and invitations,
+//! and the undoing of both.
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
 
+use chrono::{DateTime, Local, NaiveTime};
 use medveil_deid_core::cell::identity;
+use medveil_ledger::action::PatientReenrol;
+use medveil_ledger::state::account::Account;
 use medveil_ledger::state::patient::{Enrolment, Guardians, Patient};
-use medveil_ledger::state::register::Register;
 use medveil_ledger::vocabulary::Effect;
-use medveil_ledger::{AccountId, Outcome, ReleaseId, Slug};
+use medveil_ledger::{AccountId, Digest, Outcome, ReleaseId, SigningKey, Slug};
+use medveil_protocol::choices::{Choices, FormWithdrawal, withdrawal_of};
 use medveil_protocol::enrolment::Code;
-use medveil_protocol::front_desk::{PaperForm, PaperOutcome, PatientFile};
-use medveil_protocol::register::RecordedDecision;
+use medveil_protocol::front_desk::{PaperForm, PaperOutcome, PatientFile, PatientLookup};
+use medveil_protocol::register::{DecisionKind, RecordedDecision};
 use medveil_protocol::{Inclusion, build};
-use rusqlite::{Connection, OpenFlags};
 
+use crate::choices;
 use crate::custodian::Custodian;
 use crate::error::CustodianError;
 use crate::files::private_file;
 use crate::interrupt::Never;
-use crate::ledger::{Ledger, latest};
+use crate::ledger::{Ledger, latest, version};
 use crate::membership::is_member;
-use crate::persons::{Issuer, numbers_of};
+use crate::persons::Issuer;
 use crate::preview::{ReadOnly, visit_patients};
-use crate::register::{Defaults, Fields, Recorder, RegisterError, Row, View, patient_with_handle};
+use crate::register::{Defaults, Fields, Recorder, RegisterError, Row, patient_with_handle};
 use crate::settings::Settings;
 use crate::store::{Store, StoreError, Tie, number};
 
@@ -34,6 +38,8 @@ const INVITATION_MS: u64 = 30 * 86_400_000;
 pub struct FrontDesk<'a, L> {
     custodian: Custodian<L, ReadOnly<'a>>,
     index: &'a mut PatientIndex,
+    /// The account that has asked for the work.
+    caller: Option<AccountId>,
 }
 
 /// Caches hashes of the patients' ids until a dataset changes.
@@ -56,28 +62,51 @@ impl<'a, L: Ledger + Clone> FrontDesk<'a, L> {
         index: &'a mut PatientIndex,
     ) -> Result<Self, RegisterError> {
         let vault = ReadOnly { ledger, owner: ledger.organisation() };
-        Ok(Self { custodian: Custodian::attach(settings, ledger.clone(), vault, Never)?, index })
+        let custodian = Custodian::attach(settings, ledger.clone(), vault, Never)?;
+        Ok(Self { custodian, index, caller: None })
     }
 
-    /// Looks a patient up by record number.
+    /// Works for an account, and changes nothing once that is closed or frozen. A request may have
+    /// waited for an import since it was authorised.
+    #[must_use]
+    pub fn serving(self, caller: AccountId) -> Self {
+        Self { caller: Some(caller), ..self }
+    }
+
+    /// Looks a patient up by record number, and compares their ID card with the records.
+    ///
+    /// # Errors
+    /// The ledger or the register cannot be read.
+    pub fn look_up(&mut self, lookup: &PatientLookup) -> Result<PatientFile, RegisterError> {
+        let PatientLookup { record, name, birth_date, .. } = lookup;
+        let known = self.is_known(record)?;
+        let (store, choices) = (&self.custodian.store, self.choices(record)?);
+        let card = store.check_card(&store.ids_of_person(record)?, name, birth_date)?;
+
+        let own = choices.numbers.iter().take(1).flat_map(|number| &number.forms);
+        let own = own.filter(|form| form.undone.is_none());
+        let mut decisions = Vec::from_iter(own.map(|form| form.decision.clone()));
+        decisions.sort_by_key(|decision| std::cmp::Reverse(decision.date_ms));
+
+        Ok(build!(PatientFile {
+            known,
+            account: self.wallet(record)?.map(|tie| tie.handle),
+            decides_online: choices.accounts.iter().any(|account| !account.consents.is_empty()),
+            decisions,
+            may_cancel_code: self.cancellable(record)?.is_some(),
+            choices,
+            card
+        }))
+    }
+
+    /// Like [`Self::look_up`], without an ID card.
     ///
     /// # Errors
     /// The ledger or the register cannot be read.
     pub fn file(&mut self, record: &str) -> Result<PatientFile, RegisterError> {
-        let known = self.is_known(record)?;
-        let Custodian { ledger, settings, .. } = &self.custodian;
-        let mut decisions = match latest::<Register>(ledger, &ledger.organisation())? {
-            Some(posted) => View::open(&settings.folder, &posted)?.entry(record)?.0.decisions,
-            None => Vec::new(),
-        };
-        decisions.sort_by_key(|decision| std::cmp::Reverse(decision.date_ms));
-        let handle = self.tie(record)?.map(|tie| tie.handle);
-        let patient = handle.map(|handle| latest::<Patient>(ledger, &handle)).transpose()?;
-        let patient = patient.flatten().map(|found| found.value);
-        let enrolment = patient.as_ref().map(|patient| &patient.enrolment);
-        let account = handle.filter(|_| enrolment == Some(&Enrolment::Enrolled));
-        let decides_online = patient.is_some_and(|patient| patient.consents > 0);
-        Ok(build!(PatientFile { known, account, decides_online, decisions }))
+        let mut lookup = PatientLookup::default();
+        record.clone_into(&mut lookup.record);
+        self.look_up(&lookup)
     }
 
     /// Records a form, unless it is invalid or needs a confirmation. Repeating it is safe.
@@ -86,14 +115,16 @@ impl<'a, L: Ledger + Clone> FrontDesk<'a, L> {
     /// The register cannot be written, or the ledger does not accept the batch.
     pub fn record(&mut self, form: &PaperForm) -> Result<PaperOutcome, RegisterError> {
         let ledger = self.custodian.ledger.clone();
-        let recorder = Recorder::open(&self.custodian.settings, &ledger, ledger.organisation())?;
-        if let Some(interrupted) = recorder.pending()? {
-            ledger.act(interrupted.into())?;
-        }
+        let recorder = self.recorder(&ledger)?;
         let (now_ms, file) = (ledger.tip()?.time_ms, self.file(&form.record)?);
-        let (broader, prevailing) = (Vec::new(), Vec::new());
-        let mut outcome =
-            build!(PaperOutcome { recorded: false, invalid: None, broader, prevailing, file });
+        let mut outcome = build!(PaperOutcome {
+            recorded: false,
+            invalid: None,
+            broader: Vec::new(),
+            prevailing: Vec::new(),
+            decision: None,
+            file
+        });
         let (patient, decision) = match parse(form, Defaults::new(ledger.chain(), now_ms)) {
             Ok(parsed) => parsed,
             Err(field) => {
@@ -111,8 +142,9 @@ impl<'a, L: Ledger + Clone> FrontDesk<'a, L> {
             return Ok(outcome);
         }
 
+        self.check_caller()?;
         let mut batch = recorder.begin()?;
-        let is_new = batch.insert(&patient, &decision)?;
+        let is_new = batch.enter(&self.custodian.store, (&patient, &decision), now_ms)?;
         if form.replace == Some(false) {
             self.custodian.store.keep_broader(&patient, &decision)?;
         } else if form.replace == Some(true) {
@@ -125,23 +157,121 @@ impl<'a, L: Ledger + Clone> FrontDesk<'a, L> {
         if is_new && decision.kind.effect() == Effect::Deny {
             self.custodian.store.note_refusal(&patient)?;
         }
-        (outcome.recorded, outcome.file) = (true, self.file(&patient)?);
+        (outcome.recorded, outcome.decision) = (true, Some(decision));
+        outcome.file = self.file(&patient)?;
         Ok(outcome)
     }
 
+    /// Takes back the form with this id, which was recorded under `record` by mistake. Returns
+    /// `false` if the front desk has not entered it, or too long ago.
+    ///
+    /// # Errors
+    /// The register cannot be written, or the ledger does not accept the batch.
+    pub fn undo(&self, record: &str, id: Digest) -> Result<bool, RegisterError> {
+        let Custodian { ledger, store, .. } = &self.custodian;
+        let (recorder, choices) = (self.recorder(ledger)?, self.choices(record)?);
+        let Some(own) = choices.numbers.first() else { return Ok(false) };
+        let Some(slip) = own.forms.iter().find(|form| form.id == id) else { return Ok(false) };
+
+        self.check_caller()?;
+        if slip.undone.is_none() {
+            let mut batch = recorder.begin()?;
+            if !batch.undo(store, (&own.record, &slip.decision), ledger.tip()?.time_ms)? {
+                return Ok(false);
+            }
+            batch.store(false)?;
+            post(&recorder, ledger)?;
+        }
+        store.note_undo()?;
+        Ok(true)
+    }
+
+    /// Records that the patient behind a handle withdraws their paper consent with this id. Unlike
+    /// a signed objection, it yields to their next consent. Returns `false` if they have none such.
+    ///
+    /// # Errors
+    /// The register cannot be written, or the ledger does not accept the batch.
+    pub fn withdraw(&self, handle: AccountId, id: Digest) -> Result<bool, RegisterError> {
+        let Custodian { ledger, settings, .. } = &self.custodian;
+        let Some(patient) = patient_with_handle(&settings.folder, handle)? else {
+            return Ok(false);
+        };
+        let (recorder, choices) = (self.recorder(ledger)?, self.choices(&patient)?);
+        let mut consents = choices.forms();
+        consents.retain(|(_, form)| {
+            form.undone.is_none() && form.decision.kind.effect() == Effect::Permit
+        });
+        let Some((record, form)) = consents.iter().find(|(_, form)| form.id == id) else {
+            return Ok(false);
+        };
+
+        // A form may bear tomorrow's date, if it was signed in another time zone.
+        let dates = consents.iter().map(|(_, form)| form.decision.date_ms);
+        let date_ms = dates.fold(local_date_ms(ledger.tip()?.time_ms), u64::max);
+        let withdrawal = build!(RecordedDecision {
+            kind: DecisionKind::Withdrawal,
+            date_ms,
+            form: FormWithdrawal::FORM.to_owned(),
+            // An audit finds the scan of the consent that it ends.
+            digest: form.decision.digest,
+            provision: withdrawal_of(&form.decision.provision)
+        });
+        self.check_caller()?;
+        let mut batch = recorder.begin()?;
+        batch.add(record, &withdrawal)?;
+        batch.store(false)?;
+        post(&recorder, ledger)?;
+        Ok(true)
+    }
+
     /// A patient's enrolment code and its expiry. A valid code is reused. Returns `None` if the
-    /// patient has enrolled, or is in no dataset.
+    /// person has enrolled under any of their numbers, or is in no dataset.
     ///
     /// # Errors
     /// The custodian's files cannot be used, or the ledger does not accept the invitation.
     pub fn invite(&mut self, record: &str) -> Result<Option<(Code, u64)>, RegisterError> {
-        if self.is_known(record)? != Some(true) {
+        if self.is_known(record)? != Some(true) || self.wallet(record)?.is_some() {
             return Ok(None);
         }
+        self.check_caller()?;
         let patient = self.tie(record)?.map_or_else(|| identity(record).into(), |tie| tie.patient);
+        self.issue_code(&patient)
+    }
+
+    /// Cancels a person's enrolment code, which has gone to somebody else. An account that was set
+    /// up with it loses the record, and only its refusals still count. Returns `false` if there is
+    /// no code, or its term has ended.
+    ///
+    /// # Errors
+    /// The custodian's files cannot be used, or the ledger does not accept the change.
+    pub fn cancel_code(&mut self, record: &str) -> Result<bool, RegisterError> {
+        let ledger = self.custodian.ledger.clone();
+        let recorder = self.recorder(&ledger)?;
+        let Some(tie) = self.cancellable(record)? else { return Ok(false) };
+        self.check_caller()?;
+        if !self.is_enrolled(&tie)? {
+            self.spend_code(tie.handle)?;
+        }
+
+        // Releases may rest on the stranger's consents. The batch is stored first, so that the
+        // custodian posts it if this request dies.
+        let mut batch = recorder.begin()?;
+        for purpose in choices::permitted_purposes(&ledger, &tie)? {
+            batch.suspend(purpose);
+        }
+        batch.store(false)?;
+        self.custodian.store.detach(&tie)?;
+        post(&recorder, &ledger)?;
+
+        // The patient's open referrals need a handle.
+        self.issue_code(&tie.patient)?;
+        Ok(true)
+    }
+
+    fn issue_code(&mut self, patient: &str) -> Result<Option<(Code, u64)>, RegisterError> {
         let until_ms = self.custodian.ledger.tip()?.time_ms + INVITATION_MS;
         let guardians = Guardians::new([]).expect("guardians are optional");
-        let Some(invitation) = self.custodian.invite(&patient, until_ms, &guardians)? else {
+        let Some(invitation) = self.custodian.invite(patient, until_ms, &guardians)? else {
             return Ok(None);
         };
         let found = latest::<Patient>(&self.custodian.ledger, &invitation.handle)?;
@@ -149,6 +279,72 @@ impl<'a, L: Ledger + Clone> FrontDesk<'a, L> {
             return Ok(None);
         };
         Ok(Some((Code::from_seed((*invitation.code.seed()).into()), until_ms)))
+    }
+
+    /// Makes an unused code worthless, by binding a key that nobody keeps.
+    fn spend_code(&self, patient: AccountId) -> Result<(), RegisterError> {
+        let mut seed = zeroize::Zeroizing::new([0; 32]);
+        getrandom::fill(seed.as_mut())
+            .map_err(|error| CustodianError::Randomness(error.to_string()))?;
+        let action = PatientReenrol { patient, wallet: SigningKey::ed25519(*seed).public() };
+        match self.custodian.ledger.act(action.into())?.outcome {
+            Outcome::Applied => Ok(()),
+            Outcome::Refused(refusal) => {
+                let name = refusal.name.into_owned();
+                Err(CustodianError::Refused { action: "patient.reenrol", name }.into())
+            }
+        }
+    }
+
+    /// Waits for the register, and posts the batch of a request that has died.
+    fn recorder<'l>(&self, ledger: &'l L) -> Result<Recorder<'l>, RegisterError> {
+        let recorder = Recorder::open(&self.custodian.settings, ledger, ledger.organisation())?;
+        if let Some(interrupted) = recorder.pending()? {
+            ledger.act(interrupted.into())?;
+        }
+        Ok(recorder)
+    }
+
+    fn check_caller(&self) -> Result<(), RegisterError> {
+        let Some(caller) = self.caller else { return Ok(()) };
+        let account = latest::<Account>(&self.custodian.ledger, &caller)?.map(|found| found.value);
+        if account.is_some_and(|account| account.closed.is_none() && account.frozen.is_none()) {
+            return Ok(());
+        }
+        let name = "access.account".to_owned();
+        Err(CustodianError::Refused { action: "consent.record", name }.into())
+    }
+
+    fn choices(&self, record: &str) -> Result<Choices, RegisterError> {
+        let Custodian { ledger, settings, store, .. } = &self.custodian;
+        choices::of_record(store, &settings.folder, ledger, record)
+    }
+
+    /// The handle with which the person has enrolled, under any of their numbers.
+    fn wallet(&self, record: &str) -> Result<Option<Tie>, RegisterError> {
+        for id in self.custodian.store.ids_of_person(record)? {
+            if let Some(tie) = self.tie(&id)?
+                && self.is_enrolled(&tie)?
+            {
+                return Ok(Some(tie));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The person's handle, during the term of its code. An older account changes hands only by
+    /// the replacement of its key, to which its holder can object (PAT-5).
+    fn cancellable(&self, record: &str) -> Result<Option<Tie>, RegisterError> {
+        let Some(tie) = self.wallet(record)?.or(self.tie(record)?) else { return Ok(None) };
+        let ledger = &self.custodian.ledger;
+        let first = version::<Patient>(ledger, &tie.handle, 1)?.map(|first| first.value.enrolment);
+        let Some(Enrolment::Invited { until_ms }) = first else { return Ok(None) };
+        Ok((ledger.tip()?.time_ms < until_ms).then_some(tie))
+    }
+
+    fn is_enrolled(&self, tie: &Tie) -> Result<bool, RegisterError> {
+        let patient = latest::<Patient>(&self.custodian.ledger, &tie.handle)?;
+        Ok(patient.is_some_and(|patient| patient.value.enrolment == Enrolment::Enrolled))
     }
 
     fn tie(&self, record: &str) -> Result<Option<Tie>, CustodianError> {
@@ -184,29 +380,48 @@ impl Store {
         }
         Ok(self.ties()?.into_iter().find(|tie| identity(&tie.patient) == patient))
     }
+
+    /// Makes a handle a further one, of which only the denials count. The change is anchored, since
+    /// a restore would give the record back to the handle.
+    fn detach(&self, tie: &Tie) -> Result<(), StoreError> {
+        self.change_holds(|db| {
+            let sql =
+                "REPLACE INTO extra_tie SELECT handle, patient, salt FROM tie WHERE handle = ?1";
+            db.execute(sql, [tie.handle.0])?;
+            db.execute("DELETE FROM tie WHERE handle = ?1", [tie.handle.0])?;
+            Ok(())
+        })
+    }
 }
 
-/// Whether a patient was selected, for each posted release version that the custodian in `folder`
-/// has on file. Empty if the handle is linked to no record.
+/// Whether a person was selected under any of their numbers, for each posted release version that
+/// the custodian in `folder` has on file. Empty if the handle is linked to no record.
 ///
 /// # Errors
 /// The private database cannot be read.
 pub fn inclusions(folder: &Path, handle: AccountId) -> Result<Vec<Inclusion>, RegisterError> {
     let Some(patient) = patient_with_handle(folder, handle)? else { return Ok(Vec::new()) };
-    let db = Connection::open_with_flags(private_file(folder), OpenFlags::SQLITE_OPEN_READ_ONLY)?;
-    let mut ids = numbers_of(&db, &identity(&patient))?;
+    let store = Store::read_only(&private_file(folder))?;
+    let (db, mut ids) = (&store.db, store.ids_of_person(&patient)?);
     ids.push(patient);
     let mut posted = db.prepare("SELECT release, version FROM given WHERE posted")?;
     let (mut rows, mut inclusions) = (posted.query([])?, Vec::new());
     while let Some(row) = rows.next()? {
         let (release, version) = (ReleaseId(row.get(0)?), number(row, 1)?);
-        let (issuer, mut included) = (Issuer::of_release(&db, release)?, false);
+        let (issuer, mut included) = (Issuer::of_release(db, release)?, false);
         for number in ids.iter().filter_map(|id| issuer.number(id)) {
-            included |= is_member(&db, (release, version), number)?;
+            included |= is_member(db, (release, version), number)?;
         }
         inclusions.push(build!(Inclusion { release, version, included }));
     }
     Ok(inclusions)
+}
+
+/// The date at the hospital, as a form would have it.
+fn local_date_ms(time_ms: u64) -> u64 {
+    let time = DateTime::from_timestamp_millis(time_ms.cast_signed()).unwrap_or_default();
+    let midnight = time.with_timezone(&Local).date_naive().and_time(NaiveTime::MIN);
+    midnight.and_utc().timestamp_millis().cast_unsigned()
 }
 
 /// Validates a form like an imported row. The error names the invalid field.

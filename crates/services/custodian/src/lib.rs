@@ -61,6 +61,7 @@
 //! | `project` | when a delivery is due, what it changes and keeps removed; repeated requests |
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | [`register`] | consents and objections that the hospital has recorded |
+//! | [`choices`] | a person's numbers, accounts and decisions, for the pages |
 //! | [`front_desk`] | one patient's forms, invitation and releases |
 //! | `care` | referral codes, and a doctor's view of one patient's current records |
 //! | [`classes`] | the columns and records that a grant covers |
@@ -94,6 +95,7 @@ pub mod care;
 mod case;
 mod challenge_answer;
 mod changes;
+pub mod choices;
 pub mod classes;
 mod cohort;
 pub mod common_model;

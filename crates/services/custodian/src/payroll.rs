@@ -10,21 +10,20 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use medveil_deid_core::cell::identity;
 use medveil_ledger::action::SettlementDistribute;
 use medveil_ledger::state::book::Pool;
 use medveil_ledger::state::settlement::Settlement;
 use medveil_ledger::{
     AccountId, Canonical as _, Digest, Event, FactValue, OrganisationId, Outcome,
 };
-use rusqlite::{Connection, OpenFlags, OptionalExtension as _, params};
+use rusqlite::{OptionalExtension as _, params};
 
 use crate::custodian::Custodian;
 use crate::error::CustodianError;
 use crate::files::private_file;
 use crate::interrupt::{Interrupt, Point};
 use crate::ledger::{Ledger, LedgerError, Reader, latest};
-use crate::persons::{Issuer, numbers_of};
+use crate::persons::Issuer;
 use crate::retry;
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
@@ -196,13 +195,13 @@ pub fn earnings(
     folder: &Path,
     handle: AccountId,
 ) -> Result<Option<Vec<(Digest, Earning)>>, StoreError> {
-    let db = Connection::open_with_flags(private_file(folder), OpenFlags::SQLITE_OPEN_READ_ONLY)?;
-    let sql = "SELECT patient FROM tie WHERE handle = ?1";
+    let store = Store::read_only(&private_file(folder))?;
+    let (db, sql) = (&store.db, "SELECT patient FROM tie WHERE handle = ?1");
     let patient: Option<String> = db.query_row(sql, [handle.0], |row| row.get(0)).optional()?;
     let Some(patient) = patient else { return Ok(None) };
     let sql = "SELECT settlement, fen, reference FROM earning WHERE patient = ?1";
     let (mut statement, mut found) = (db.prepare(sql)?, Vec::new());
-    for id in numbers_of(&db, &identity(&patient))? {
+    for id in store.ids_of_person(&patient)? {
         for row in statement.query_map([id], |row| Ok((Digest(row.get(0)?), earning(row)?)))? {
             found.push(row?);
         }

@@ -237,6 +237,13 @@ impl Store {
         Ok(Store { db, unclean })
     }
 
+    /// Opens the file for a reader beside the running custodian.
+    pub(crate) fn read_only(path: &Path) -> Result<Self, StoreError> {
+        let db = Connection::open_with_flags(path, rusqlite::OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+        db.set_prepared_statement_cache_capacity(64);
+        Ok(Store { db, unclean: false })
+    }
+
     /// Writes very many items in short transactions, between which other connections can write.
     pub(crate) fn write_in_slices<T>(
         &self,

@@ -1,8 +1,8 @@
 //! Sessions: an account signs once, and is then recognised by a secret token.
 //!
 //! They are in memory only, so a restart of the node ends them. The node keeps digests of tokens
-//! and never a token itself. An account that is closed, frozen or given other keys loses its
-//! sessions within [`RECHECK`].
+//! and never a token itself. An account that is closed or frozen loses its sessions at once, and
+//! one that is given other keys within [`RECHECK`].
 
 use std::{
     collections::HashMap,
@@ -33,7 +33,7 @@ pub(crate) const LASTS: Duration = Duration::from_secs(12 * 3600);
 /// The time for the signature of a challenge.
 pub(crate) const CHALLENGE_LASTS: Duration = Duration::from_secs(300);
 
-/// The time after which the account of a session is looked up again.
+/// The time after which the keys and roles of a session are looked up again.
 const RECHECK: Duration = Duration::from_secs(5);
 
 /// The maximum number of sessions, of challenges without an answer, and of visitors whose requests
@@ -153,7 +153,12 @@ impl Sessions {
     ) -> Result<Option<Session>, Problem> {
         let (digest, now) = (digest(token), Instant::now());
         let Some(session) = self.lock().sessions.get(&digest).cloned() else { return Ok(None) };
-        if session.until > now && now.duration_since(session.checked) < RECHECK {
+        // The node signs some changes for the session, such as forms, and the ledger cannot refuse
+        // those for a closed account.
+        if session.until > now
+            && now.duration_since(session.checked) < RECHECK
+            && active_account(reads, session.account).await?.is_some()
+        {
             return Ok(Some(session));
         }
         let Session { account, key, successor, allowed, until, .. } = session;
@@ -207,13 +212,10 @@ async fn look_up(
     allowed: Roles,
 ) -> Result<Option<Session>, Problem> {
     let not_ready = |_| Problem::of("node.not_ready");
-    let Some(found) = reads.node().latest::<Account>(&account).await.map_err(not_ready)? else {
+    let found = active_account(reads, account).await?;
+    let Some(found) = found.filter(|found| found.keys.used_for(&key).is_some()) else {
         return Ok(None);
     };
-    let found = found.value;
-    if found.closed.is_some() || found.frozen.is_some() || found.keys.used_for(&key).is_none() {
-        return Ok(None);
-    }
     let organisation = reads.node().latest::<Organisation>(&found.organisation).await;
     let Some(organisation) = organisation.map_err(not_ready)? else { return Ok(None) };
     let organisation = organisation.value;
@@ -243,6 +245,13 @@ async fn look_up(
         until: now + LASTS,
         checked: now,
     }))
+}
+
+/// An account, unless it is closed or frozen.
+async fn active_account(reads: &NodeReads, id: AccountId) -> Result<Option<Account>, Problem> {
+    let found = reads.node().latest::<Account>(&id).await;
+    let found = found.map_err(|_| Problem::of("node.not_ready"))?.map(|found| found.value);
+    Ok(found.filter(|account| account.closed.is_none() && account.frozen.is_none()))
 }
 
 /// The token of a request: in `Authorization: Bearer`, or in the cookie.

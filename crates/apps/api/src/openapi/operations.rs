@@ -17,7 +17,7 @@ use medveil_ledger::state::{
 };
 use medveil_protocol::custody::{CheckResults, ObjectHealth, Offered, ShardCheck};
 use medveil_protocol::front_desk::{
-    PaperForm, PaperOutcome, PatientFile, PatientInvitation, PatientLookup,
+    FormUndo, PaperForm, PaperOutcome, PatientFile, PatientInvitation, PatientLookup,
 };
 use medveil_protocol::*;
 use serde_json::{Map, Value};

@@ -43,7 +43,7 @@ fn only_the_session_that_named_the_passkey_outlasts_the_enrolment() {
 #[test]
 fn a_node_that_is_not_the_visitors_hospital_has_no_front_desk_for_any_role() {
     let site = Site::shared();
-    for action in ["lookups", "forms", "invitations"] {
+    for action in ["lookups", "forms", "invitations", "cancellations"] {
         let (path, body) = (format!("/api/v1/front-desk/{action}"), br#"{"record": "P1"}"#);
         assert_eq!(site.life.server.post(&path, "application/json", body).status, 401);
         for (role, token) in &site.visitors {

@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import decodeQr from "jsqr";
 import { PNG } from "pngjs";
+import { nameOf } from "./cards.mjs";
 import { task } from "./harness.mjs";
 
 /** @typedef {import("./user.mjs").User} User */
@@ -32,11 +33,14 @@ async function enter(doctor, code) {
   await doctor.click(["Open the records", "调阅病历"]);
 }
 
-/** Checks that an action takes few steps. @param {User} user @param {() => Promise<void>} act */
-async function inFiveSteps(user, act) {
+/**
+ * Checks that an action takes few steps.
+ * @param {number} most @param {User} user @param {() => Promise<void>} act
+ */
+async function inSteps(most, user, act) {
   const before = user.run.steps;
   await act();
-  assert.ok(user.run.steps - before <= 5, `${user.run.steps - before} steps`);
+  assert.ok(user.run.steps - before <= most, `${user.run.steps - before} steps`);
 }
 
 task("care-demo", "the demo's doctor has a referral to read", async ({ actAs }) => {
@@ -50,8 +54,9 @@ task("care-desk", "a clerk refers, and a new result reaches the doctor", async (
   const { actAs, say, unique } = tools;
   const [clerk, record] = [await actAs("front-desk", PHONE), say("P00000043", "P00000044")];
   await clerk.menu(["Front desk", "服务台"]);
-  await inFiveSteps(clerk, async () => {
+  await inSteps(6, clerk, async () => {
     await clerk.fill(["Record number", "病案号"], record);
+    await clerk.fill(["Name on the ID", "证件上的姓名"], nameOf("hospital-1", record));
     await clerk.click(["Find patient", "查找患者"]);
     await clerk.select(["Receiving hospital", "接诊医院"], RECEIVER);
     const scan = { name: "form.pdf", mimeType: "application/pdf", buffer: Buffer.from(unique) };
@@ -89,7 +94,7 @@ task("care-patient", "a patient refers, sees the opening, and withdraws", async 
   const patient = await actAs("patient", PHONE);
   const share = ["Share with doctors at another hospital", "同意其他医院的医生调阅"];
   await patient.menu(["My data", "我的数据"]);
-  await inFiveSteps(patient, async () => {
+  await inSteps(5, patient, async () => {
     await patient.click(share);
     await patient.within(share).select(["Who may use them", "使用方"], RECEIVER);
     await patient.scope.locator("details.choice[open] button").click();

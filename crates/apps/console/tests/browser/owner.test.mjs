@@ -9,6 +9,7 @@ import os from "node:os";
 import { after, afterEach } from "node:test";
 import decodeQr from "jsqr";
 import { PNG } from "pngjs";
+import { findPatient as openFile, nameOf } from "./cards.mjs";
 import { task } from "./harness.mjs";
 import { LONG, key } from "./visitor.mjs";
 
@@ -86,11 +87,8 @@ async function signOptOut(steward) {
 }
 
 /** @param {User} clerk @param {string} record */
-async function findPatient(clerk, record) {
-  await clerk.menu(["Front desk", "服务台"]);
-  await clerk.fill(["Record number", "病案号"], record);
-  await clerk.click(["Find patient", "查找患者"]);
-}
+const findPatient = (clerk, record, hospital = OWNER) =>
+  openFile(clerk, record, nameOf(hospital, record));
 
 /** The phone of task 5, with its session and passkey. @param {Tools} tools */
 async function returningPatient({ actAs, lang }) {
@@ -288,7 +286,7 @@ task("5c", "only staff whom an administrator allows issue codes", async ({ actAs
     const { account } = await clerk.page.evaluate(session);
     run(lang, ["audit", "notarise", `account/${account}`, "--step", "capture",
       "--reason", "operations", "--details", "0".repeat(64)], OWNER);
-    await findPatient(clerk, "P00000002");
+    await findPatient(clerk, "P00000002", "hospital-1");
     await clerk.click(["Issue a QR code", "生成二维码"]);
     await clerk.see(outcome);
   }

@@ -97,15 +97,7 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
         (recipient, purpose): (OrganisationId, Purpose),
         contracts: &[ContractId],
     ) -> Result<ReferralSlip, CareError> {
-        let patient = match subject {
-            Subject::Record(record) => identity(record).into_owned(),
-            Subject::Handle(handle) => {
-                let found = patient_with_handle(&self.custodian.settings.folder, *handle)?;
-                found.ok_or(CareError::NoRecords)?
-            }
-        };
-        let tie = self.tie(&patient)?;
-        let patient = tie.as_ref().map_or(patient, |tie| tie.patient.clone());
+        let (patient, tie) = self.find(subject)?;
         let mut refusal = CareError::NoContract;
         for &contract in contracts {
             let scope = Scope { patient: patient.clone(), contract, recipient, purpose };
@@ -117,6 +109,64 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
             }
         }
         Err(refusal)
+    }
+
+    /// Checks that [`Self::refer`] would find a contract, a consent and records. It issues nothing,
+    /// and waits for no export.
+    ///
+    /// # Errors
+    /// One of them is missing.
+    pub fn check(
+        &self,
+        subject: &Subject,
+        (recipient, purpose): (OrganisationId, Purpose),
+        contracts: &[ContractId],
+    ) -> Result<(), CareError> {
+        let (patient, tie) = self.find(subject)?;
+        let mut refusal = CareError::NoContract;
+        for &contract in contracts {
+            let scope = Scope { patient: patient.clone(), contract, recipient, purpose };
+            let contract = match self.contract(&scope) {
+                Err(CareError::NoContract) => continue,
+                contract => contract?,
+            };
+            if !self.may_have_records(&scope, &contract)? {
+                refusal = CareError::NoRecords;
+            } else if self.permissions(&scope, &contract, tie.as_ref())?.is_empty() {
+                refusal = CareError::NoConsent;
+            } else {
+                return Ok(());
+            }
+        }
+        Err(refusal)
+    }
+
+    /// A subject's id as their handle was tied to it, and that tie.
+    fn find(&self, subject: &Subject) -> Result<(String, Option<Tie>), CareError> {
+        let patient = match subject {
+            Subject::Record(record) => identity(record).into_owned(),
+            Subject::Handle(handle) => {
+                let found = patient_with_handle(&self.custodian.settings.folder, *handle)?;
+                found.ok_or(CareError::NoRecords)?
+            }
+        };
+        let tie = self.tie(&patient)?;
+        Ok((tie.as_ref().map_or(patient, |tie| tie.patient.clone()), tie))
+    }
+
+    /// Whether one of a contract's datasets has the patient, or is not indexed yet.
+    fn may_have_records(&self, scope: &Scope, contract: &Contract) -> Result<bool, CareError> {
+        let patient = identity(&scope.patient);
+        for id in contract.terms.datasets.iter() {
+            let Some((dataset, _)) = self.custodian.datasets.get(id) else { continue };
+            let number = self.custodian.store.number_in((*id, dataset.label), &patient)?;
+            match index::extract(&self.indexes, dataset, &number) {
+                Ok(extract) if extract.files.iter().all(|file| file.records.is_empty()) => {}
+                Ok(_) | Err(CareError::Preparing) => return Ok(true),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(false)
     }
 
     fn refer_under(

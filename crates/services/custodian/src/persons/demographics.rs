@@ -183,7 +183,7 @@ impl Demographics {
         }
     }
 
-    fn add_name(&mut self, text: &str) {
+    pub(super) fn add_name(&mut self, text: &str) {
         self.name = self.name.or_else(|| {
             // Clerks number namesakes to tell them apart.
             let mut name = plain_name(text)?;
@@ -192,7 +192,7 @@ impl Demographics {
         });
     }
 
-    fn add_birth(&mut self, text: &str) {
+    pub(super) fn add_birth(&mut self, text: &str) {
         self.birth = self.birth.or_else(|| {
             let day = birth_day(text, None).filter(|day| day.year() > 1900)?;
             Some(hash(day.to_iso().as_bytes()))

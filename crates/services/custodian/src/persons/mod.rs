@@ -12,6 +12,7 @@
 //! whatever reads consents agrees. The index spans all datasets. It remembers numbers that have
 //! left them, because a project may still deliver an older version.
 
+mod card;
 mod comparison;
 mod demographics;
 mod index;

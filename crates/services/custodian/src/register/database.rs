@@ -41,6 +41,12 @@ const LATER_TABLES: &str = "
         key BLOB NOT NULL, body BLOB NOT NULL, patient TEXT NOT NULL, batch INTEGER NOT NULL,
         until INTEGER NOT NULL, source TEXT, PRIMARY KEY (key, body, until)
     ) WITHOUT ROWID;
+    -- Rows of `decision` that only the front desk has entered, and may take back before `until_ms`.
+    -- `holds` are those that the form may have ended, as JSON.
+    CREATE TABLE IF NOT EXISTS entered (
+        patient TEXT NOT NULL, body BLOB NOT NULL, batch INTEGER NOT NULL,
+        until_ms INTEGER NOT NULL, holds TEXT NOT NULL, PRIMARY KEY (patient, body)
+    ) WITHOUT ROWID;
 ";
 
 pub(crate) struct Database {
@@ -179,21 +185,38 @@ impl Database {
         Ok(people)
     }
 
-    /// Visits the patients who have a decision in a batch after `since`, up to `batch`.
+    /// Visits the patients who have gained or lost a decision after `since`, up to `batch`.
     pub(super) fn changed(
         &self,
         since: u64,
         batch: u64,
         mut visit: impl FnMut(Person),
     ) -> rusqlite::Result<()> {
+        let mut statement = self.sql.prepare("SELECT patient FROM retracted WHERE until > ?1")?;
+        let reduced = statement.query_map([integer(since)], |row| row.get(0))?;
+        let reduced: BTreeSet<String> = reduced.collect::<Result<_, _>>()?;
+        let has_changed = |person: &Person| {
+            person.batches.iter().any(|added| *added > since) || reduced.contains(&person.id)
+        };
         let mut statement = self.sql.prepare("SELECT number FROM bucket WHERE batch > ?1")?;
         for bucket in statement.query_map([integer(since)], |row| row.get(0))? {
-            let people = self.bucket(bucket?, batch)?.into_iter();
-            people
-                .filter(|person| person.batches.iter().any(|added| *added > since))
-                .for_each(&mut visit);
+            self.bucket(bucket?, batch)?.into_iter().filter(has_changed).for_each(&mut visit);
         }
         Ok(())
+    }
+
+    /// The forms that were taken back from a patient, each with its first batch and the batch
+    /// that lacks it.
+    pub(super) fn retracted(
+        &self,
+        id: &str,
+    ) -> rusqlite::Result<Vec<(RecordedDecision, u64, u64)>> {
+        let sql = "SELECT body, batch, until FROM retracted WHERE key = ?1 AND source IS NULL";
+        let mut statement = self.sql.prepare_cached(sql)?;
+        let rows = statement.query_map([tree::key(self.index_key(), id).0], |row| {
+            Ok((decode(row, 0)?, number(row, 1)?, number(row, 2)?))
+        })?;
+        rows.collect()
     }
 
     /// A patient's decisions after a batch, without a check against the ledger.

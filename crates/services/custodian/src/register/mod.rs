@@ -30,6 +30,7 @@ mod refusers;
 mod review;
 mod row;
 mod skipped;
+mod slips;
 mod spelling;
 mod table;
 mod view;

@@ -32,10 +32,10 @@ pub struct Recorder<'a> {
 
 /// A batch in the making. If it is dropped, nothing is stored.
 pub struct Batch<'a> {
-    recorder: &'a Recorder<'a>,
-    transaction: Transaction<'a>,
+    pub(super) recorder: &'a Recorder<'a>,
+    pub(super) transaction: Transaction<'a>,
     index_key: Digest,
-    action: ConsentRecord,
+    pub(super) action: ConsentRecord,
     buckets: BTreeSet<u16>,
     summary: Summary,
 }
@@ -109,6 +109,7 @@ impl<'a> Recorder<'a> {
             "DELETE FROM copied
              WHERE (patient, body) IN (SELECT patient, body FROM decision WHERE batch > ?1)",
             "DELETE FROM decision WHERE batch > ?1",
+            "DELETE FROM entered WHERE batch > ?1",
             "DELETE FROM retracted WHERE batch > ?1",
             "REPLACE INTO decision SELECT key, body, patient, batch FROM retracted
              WHERE until > ?1",
@@ -211,6 +212,7 @@ impl Batch<'_> {
         if !is_new {
             // The patient has signed what was only a copy, so no split takes it back.
             self.forget_source(patient, decision)?;
+            self.confirm_entry(patient, decision)?;
         }
         Ok(is_new)
     }
@@ -222,6 +224,10 @@ impl Batch<'_> {
         decision: &RecordedDecision,
         source: &str,
     ) -> Result<(), RegisterError> {
+        // The form may have been taken back since the copy was planned.
+        if self.recorder.database.is_undone(source, decision)? {
+            return Ok(());
+        }
         if self.insert_row(patient, decision)? {
             let mut note =
                 self.transaction.prepare_cached("REPLACE INTO copied VALUES (?1, ?2, ?3)")?;
@@ -260,7 +266,11 @@ impl Batch<'_> {
         Ok(consents.len())
     }
 
-    fn retract(&mut self, patient: &str, decision: &RecordedDecision) -> Result<(), RegisterError> {
+    pub(super) fn retract(
+        &mut self,
+        patient: &str,
+        decision: &RecordedDecision,
+    ) -> Result<(), RegisterError> {
         let (key, body) = (tree::key(self.index_key, patient), decision.encode());
         let sql = "REPLACE INTO retracted
                    SELECT key, body, patient, batch, ?3, source

@@ -6,6 +6,7 @@ use medveil_deid_core::cell::identity;
 use medveil_ledger::state::register::Register;
 use medveil_ledger::{AccountId, Digest, Versioned};
 use medveil_protocol::build;
+use medveil_protocol::choices::FiledForm;
 use medveil_protocol::register::RegisterEntry;
 use medveil_protocol::register::tree::{self, Tree};
 use rusqlite::{Connection, OpenFlags};
@@ -13,6 +14,7 @@ use rusqlite::{Connection, OpenFlags};
 use super::RegisterError;
 use super::database::{Database, Person};
 use crate::files::private_file;
+use crate::ledger::LedgerError;
 
 /// A register after one batch.
 #[derive(Debug)]
@@ -58,6 +60,32 @@ impl View {
         let (decisions, batches) = own.map(|own| (own.decisions, own.batches)).unwrap_or_default();
         let blind = self.database.blind(key);
         Ok((build!(RegisterEntry { patient, decisions, key, blind, bucket, path }), batches))
+    }
+
+    /// A patient's forms, with those that were taken back. `height` gives that of a batch.
+    pub(crate) fn filed(
+        &self,
+        id: &str,
+        now_ms: u64,
+        height: impl Fn(u64) -> Result<u64, LedgerError>,
+    ) -> Result<Vec<FiledForm>, RegisterError> {
+        let ((entry, batches), copies) = (self.entry(id)?, self.database.copies(id)?);
+        let mut forms = Vec::new();
+        for (decision, batch) in entry.decisions.into_iter().zip(batches) {
+            let mut form = FiledForm::new(decision, height(batch)?);
+            form.is_copy = copies.iter().any(|copy| copy.decision == form.decision);
+            form.may_undo = (self.database.desk_entry(id, &form.decision)?)
+                .is_some_and(|entry| now_ms < entry.until_ms);
+            forms.push(form);
+        }
+        for (decision, batch, until) in self.database.retracted(id)? {
+            if until <= self.batch {
+                let mut form = FiledForm::new(decision, height(batch)?);
+                form.undone = Some(height(until)?);
+                forms.push(form);
+            }
+        }
+        Ok(forms)
     }
 
     /// The entries that an auditor's seed draws, with replacement.

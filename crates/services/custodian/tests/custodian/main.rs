@@ -26,6 +26,7 @@ mod exports;
 mod fhir_server;
 mod figures;
 mod formats;
+mod front_desk;
 mod holders;
 mod images;
 mod joint;

@@ -90,9 +90,21 @@ impl Custody {
         // The front desk also makes handles.
         let _one_at_a_time = self.0.patients.lock().await;
         let slip = self.care_desk(move |desk| desk.refer(&subject, to, &contracts)).await;
-        slip.map_err(
-            |error| if error == CareError::Unknown { CareError::NoContract } else { error },
-        )
+        slip.map_err(without_datasets)
+    }
+
+    /// Checks that a referral code could be issued.
+    ///
+    /// # Errors
+    /// As [`CareDesk::check`].
+    pub async fn check_referral(
+        &self,
+        subject: Subject,
+        to: (OrganisationId, Purpose),
+    ) -> Result<(), CareError> {
+        let contracts = self.care_contracts().await?;
+        let checked = self.care_desk(move |desk| desk.check(&subject, to, &contracts)).await;
+        checked.map_err(without_datasets)
     }
 
     /// Binds a typed code to a viewer, at the one of `hospitals` that issued it.
@@ -296,6 +308,11 @@ impl Custody {
         }
         Ok(())
     }
+}
+
+/// A member that knows no referral, since it has no dataset, has no contract for a new one.
+fn without_datasets(error: CareError) -> CareError {
+    if error == CareError::Unknown { CareError::NoContract } else { error }
 }
 
 /// For each dataset, the last version that was tried, and when to try again if it failed.

@@ -2,10 +2,12 @@
 
 use std::io;
 
+use medveil_custodian::choices;
 use medveil_custodian::front_desk::{FrontDesk, inclusions};
 use medveil_custodian::register::RegisterError;
 use medveil_ledger::AccountId;
 use medveil_protocol::Inclusion;
+use medveil_protocol::choices::Choices;
 use tokio::task::spawn_blocking;
 
 use super::Custody;
@@ -14,12 +16,13 @@ use crate::custodian::NodeLedger;
 type Desk<'a> = FrontDesk<'a, NodeLedger>;
 
 impl Custody {
-    /// Runs `serve` on a blocking thread. Returns `None` if the member has no dataset.
+    /// Runs `serve` for an account, on a blocking thread. `None` if the member has no dataset.
     ///
     /// # Errors
     /// The settings or the custodian's files cannot be used, or `serve` fails.
     pub async fn front_desk<T: Send + 'static>(
         &self,
+        caller: AccountId,
         serve: impl FnOnce(&mut Desk<'_>) -> Result<T, RegisterError> + Send + 'static,
     ) -> io::Result<Option<T>> {
         let (folder, ledger) = (self.0.folder.clone(), NodeLedger::prompt(self.agent().clone()));
@@ -30,9 +33,22 @@ impl Custody {
                 return Ok(None);
             };
             let desk = FrontDesk::open(settings.within(folder.root()), &ledger, &mut index);
-            desk.and_then(|mut desk| serve(&mut desk)).map(Some).map_err(io::Error::other)
+            desk.and_then(|desk| serve(&mut desk.serving(caller)))
+                .map(Some)
+                .map_err(io::Error::other)
         })
         .await?
+    }
+
+    /// The decisions of the person behind a handle, if this member knows it.
+    ///
+    /// # Errors
+    /// The custodian's database or the register cannot be read.
+    pub async fn choices(&self, handle: AccountId) -> io::Result<Option<Choices>> {
+        let Some(folder) = self.agent().node().custodian_folder().cloned() else { return Ok(None) };
+        let ledger = NodeLedger::prompt(self.agent().clone());
+        let read = spawn_blocking(move || choices::of_handle(&folder, &ledger, handle));
+        read.await?.map_err(io::Error::other)
     }
 
     /// Whether each of this member's releases includes a patient.

@@ -1,10 +1,12 @@
 //! The front desk: staff look a patient up, record a form or a referral, or issue a QR code.
 //!
-//! Record numbers travel only in form posts, and these forms keep no drafts.
+//! Record numbers, names and birth dates travel only in form posts, and these forms keep no drafts.
 
+mod card;
 mod issuers;
 mod paper;
 mod referral;
+mod slips;
 
 use axum::{
     Router,
@@ -17,7 +19,11 @@ use medveil_protocol::{
     front_desk::{PatientFile, PatientInvitation, PatientLookup},
 };
 
-use super::wallet::{phrases::Names, recorded::describe};
+use super::wallet::{
+    phrases::{Names, join},
+    recorded::describe,
+    standing::Standings,
+};
 use crate::{
     Console,
     actor::Actor,
@@ -34,6 +40,8 @@ pub(super) fn routes() -> Router<Console> {
         .route("/front-desk/form", post(paper::record).get(back))
         .route("/front-desk/referral", post(referral::issue).get(back))
         .route("/front-desk/invitation", post(invite).get(back))
+        .route("/front-desk/undo", post(slips::undo).get(back))
+        .route("/front-desk/cancellation", post(slips::cancel).get(back))
 }
 
 async fn back(visit: Visit) -> Response {
@@ -50,32 +58,35 @@ async fn start(visit: Visit) -> Result<Response, Fault> {
              online.",
             "录入患者签署的知情同意书，或发放二维码供患者在线管理授权。"
         )) }
-        (search(&visit, ""))
+        (card::search(&visit, &Form::read(""), true))
         @if visit.viewer.has("operator") {
             p { a href="/front-desk/issuers" { (issuers::title(&visit)) } }
         }
     }))
 }
 
-fn search(look: &Look, record: &str) -> Markup {
-    html! {
-        form .filters method="post" action="/front-desk" data-private {
-            label {
-                (look.say("Record number", "病案号"))
-                input name="record" value=(record) required maxlength="256" autocomplete="off";
-            }
-            button .quiet[!record.is_empty()] { (look.say("Find patient", "查找患者")) }
-        }
-    }
-}
-
 fn lookup(form: &Form) -> PatientLookup {
-    build!(PatientLookup { record: form.get("record").to_owned() })
+    let field = |name| form.get(name).to_owned();
+    build!(PatientLookup {
+        record: field("record"),
+        name: field("name"),
+        birth_date: field("born")
+    })
 }
 
 async fn look_up(visit: Visit, form: Form) -> Result<Response, Fault> {
-    let file = visit.post("front-desk/lookups", lookup(&form)).await?;
-    page(&visit, &file, &Checked::new(&form), html! {}).await
+    let file: PatientFile = visit.post("front-desk/lookups", lookup(&form)).await?;
+    if !form.has("opened") && !card::is_settled(file.card) {
+        return Ok(card::question(&visit, &form, file.card));
+    }
+    // A form that comes back for editing belongs to a file that is open already.
+    let is_new = file.known == Some(true) && !form.has("decision");
+    let notice = if is_new {
+        card::notice(&visit, file.card)
+    } else {
+        html! {}
+    };
+    page(&visit, &file, &Checked::new(&form), notice).await
 }
 
 /// A patient's file below a notice, with the form as it was typed.
@@ -85,27 +96,57 @@ async fn page(
     checked: &Checked<'_>,
     notice: Markup,
 ) -> Result<Response, Fault> {
-    let (names, now_ms) = (Names::of(visit).await?, visit.tip().await?.1.time_ms);
+    let names = Names::of(visit).await?;
     let (look, record) = (&**visit, checked.form.get("record"));
     let title = look.say("Front desk", "服务台");
     let own = visit.session().await?.and_then(|session| session.organisation);
     let status = if checked.is_wrong() { 422 } else { 200 };
     Ok(visit.page(title).status(status).script("digest.js").body(html! {
         h1 { (title) (look.say(": ", "：")) bdi { (record) } }
-        (search(look, record))
+        (card::search(look, &Form::read(""), false))
         (notice)
         (checked.summary(look))
+        (other_numbers(look, file))
         (online_access(look, file, record))
         (paper::form(look, file, checked))
         @if file.known == Some(true) { (referral::form(look, &names, own, checked)) }
-        h2 { (look.say("Forms on file", "已录入的表单")) }
-        @if file.decisions.is_empty() { p .empty { (look.say("None so far.", "暂无记录。")) } }
-        @for decision in &file.decisions {
-            section .panel {
-                (describe(look, &names, decision, decision.is_in_force(&file.decisions, now_ms)))
+        (decisions(look, &names, file))
+    }))
+}
+
+fn other_numbers(look: &Look, file: &PatientFile) -> Markup {
+    let others = file.choices.numbers.iter().skip(1).map(|number| number.record.as_str());
+    html! {
+        @if file.choices.numbers.len() > 1 {
+            p .notice {
+                (look.say("The same person also has the number ", "该患者还有病案号 "))
+                bdi { (join(look, others)) }
+                (look.say(
+                    ". A refusal applies to all their numbers. Record a consent under each number \
+                     that it is for.",
+                    "。拒绝或撤回适用于其全部病案号；同意须在所涉的每个病案号下分别录入。"
+                ))
             }
         }
-    }))
+    }
+}
+
+/// The person's forms and online choices, each with what is left of it.
+fn decisions(look: &Look, names: &Names, file: &PatientFile) -> Markup {
+    let standings = Standings::new(look, names, &file.choices, None);
+    let (forms, online) = (file.choices.forms(), standings.other_online());
+    html! {
+        h2 { (look.say("Forms on file", "已录入的表单")) }
+        @if forms.is_empty() { p .empty { (look.say("None so far.", "暂无记录。")) } }
+        @for (record, form) in forms {
+            section .panel {
+                (standings.form(record, form).0)
+                @if form.may_undo { (slips::offer_undo(look, record, form)) }
+            }
+        }
+        @if !online.is_empty() { h2 { (look.say("Online choices", "线上选择")) } }
+        @for panel in online { (panel) }
+    }
 }
 
 fn online_access(look: &Look, file: &PatientFile, record: &str) -> Markup {
@@ -141,11 +182,12 @@ fn online_access(look: &Look, file: &PatientFile, record: &str) -> Markup {
         } @else if file.known == Some(true) {
             form .panel method="post" action="/front-desk/invitation" data-private {
                 h2 { (look.say("Online access", "开通线上账户")) }
-                p { (look.say("Check the patient's ID first.", "请先核实患者身份。")) }
-                input type="hidden" name="record" value=(record);
+                p { (look.say("Give the code only to the patient.", "二维码只可交给患者本人。")) }
+                (card::opened(record))
                 button .quiet { (look.say("Issue a QR code", "生成二维码")) }
             }
         }
+        @if file.may_cancel_code { (slips::offer_cancellation(look, record)) }
     }
 }
 
@@ -169,6 +211,7 @@ async fn invite(visit: Visit, form: Form) -> Result<Response, Fault> {
             ))
             (parts::day(until_ms)) (look.say(".", "。"))
         }
+        (slips::offer_cancellation(look, form.get("record")))
         p .pages { a .button href="/front-desk" { (look.say("Next patient", "下一位患者")) } }
     }))
 }

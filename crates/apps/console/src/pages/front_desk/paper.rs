@@ -5,10 +5,11 @@ use maud::{Markup, html};
 use medveil_ledger::vocabulary::{DataClass, Purpose};
 use medveil_protocol::{
     build,
+    choices::Force,
     front_desk::{PaperForm, PaperOutcome, PatientFile},
 };
 
-use super::{Names, describe, page};
+use super::{Names, Standings, card, describe, page};
 use crate::{
     fields::{Checked, Field},
     form::Form,
@@ -39,7 +40,7 @@ pub(super) fn form(look: &Look, file: &PatientFile, checked: &Checked<'_>) -> Ma
     html! {
         form .panel.paper method="post" action="/front-desk/form" autocomplete="off" data-private {
             h2 { (look.say("Paper form", "纸质表单")) }
-            input type="hidden" name="record" value=(checked.form.get("record"));
+            (card::opened(checked.form.get("record")))
             (checked.fault("patient"))
             div .fields {
                 (checked.select(&field("decision", "The patient", "患者意愿"), decisions))
@@ -167,18 +168,29 @@ pub(super) async fn record(visit: Visit, form: Form) -> Result<Response, Fault> 
     }
     let notice = html! {
         p .notice.good role="status" { (look.say("The form is recorded.", "表单已录入。")) }
-        @if !outcome.prevailing.is_empty() {
-            div .notice role="alert" {
-                p { strong { (look.say(
-                    "These forms override it wherever they overlap:",
-                    "以下表单与其冲突，重叠部分以下列内容为准："
-                )) } }
-                @for decision in &outcome.prevailing { (describe(look, &names, decision, true)) }
-            }
-        }
+        (overruling(look, &names, &outcome))
     };
     let blank = form.without(|name| name != "record");
     page(&visit, &outcome.file, &Checked::new(&blank), notice).await
+}
+
+/// The warning that other decisions overrule a form that has just been recorded.
+pub(super) fn overruling(look: &Look, names: &Names, outcome: &PaperOutcome) -> Markup {
+    let Some(form) = &outcome.decision else { return html! {} };
+    let standings = Standings::new(look, names, &outcome.file.choices, None);
+    let standing = standings.of_form(form);
+    let headline = match standing.force {
+        Force::Whole => return html! {},
+        Force::Part => look.say("It applies only in part.", "该表单仅部分生效。"),
+        Force::Overruled => look.say("It has no effect.", "该表单不会生效。"),
+        Force::Expired => look.say("It has already expired.", "该表单已过有效期。"),
+    };
+    html! {
+        div .notice role="alert" {
+            p { strong { (headline) } }
+            (standings.causes(&standing, Some(form)))
+        }
+    }
 }
 
 fn offer_replacement(
@@ -198,7 +210,7 @@ fn offer_replacement(
             "本表单尚未录入。多份授权会同时生效；只有替换以下授权，新表单才能缩小使用范围。"
         )) }
         @for earlier in &outcome.broader {
-            section .panel { (describe(look, names, earlier, true)) }
+            section .panel { (describe(look, names, earlier, html! {})) }
         }
         form .next method="post" action="/front-desk/form" data-private {
             (form.without(|name| name == "replace").hidden())

@@ -8,12 +8,12 @@ use medveil_ledger::{
     vocabulary::{DataClass, Purpose},
 };
 use medveil_protocol::{
-    build,
+    Empty, build,
     care::ReferralRequest,
     front_desk::{PaperForm, PaperOutcome},
 };
 
-use super::{Names, page};
+use super::{Names, card, page, paper::overruling};
 use crate::{
     fields::{Checked, Field},
     form::Form,
@@ -50,7 +50,7 @@ pub(super) fn form(
     html! {
         form .panel method="post" action="/front-desk/referral" autocomplete="off" data-private {
             h2 { (look.say("Referral", "转诊")) }
-            input type="hidden" name="record" value=(checked.form.get("record"));
+            (card::opened(checked.form.get("record")))
             div .fields {
                 (checked.select(&field("to", "Receiving hospital", "接诊医院"), hospitals))
                 (checked.select(&field("kind", "Kind of care", "就诊方式"), purposes))
@@ -106,7 +106,35 @@ pub(super) async fn issue(visit: Visit, form: Form) -> Result<Response, Fault> {
     }
     let request =
         build!(ReferralRequest { record: Some(paper.record), patient: None, recipient, purpose });
+    if let Err(fault) = visit.post::<Empty>("care/checks", &request).await
+        && fault.problem.code == "care.no_consent"
+    {
+        let notice = no_code(look, overruling(look, &Names::of(&visit).await?, &outcome));
+        let blank = form.without(|name| name != "record");
+        return page(&visit, &outcome.file, &Checked::new(&blank), notice).await;
+    }
     let saved = look.say("The form is recorded.", "表单已录入。");
     let back = html! { a .button href="/front-desk" { (look.say("Next patient", "下一位患者")) } };
     slip::page(&visit, &request, saved, back).await
+}
+
+/// Explains why a recorded referral gets no code. `overruling` is empty if its form is in force.
+fn no_code(look: &Look, overruling: Markup) -> Markup {
+    html! {
+        p .notice role="alert" {
+            strong { (look.say(
+                "The referral form is recorded, but no code can be issued. ",
+                "转诊单已录入，但无法生成转诊码。"
+            )) }
+            @if overruling.0.is_empty() {
+                (look.say(
+                    "Ask the data steward: a refusal that may be this patient's is unresolved, or \
+                     the contract needs an online consent or other types of data.",
+                    "请联系数据管理员：可能有涉及该患者的拒绝尚待核实，\
+                     或合同要求线上授权、仅涵盖其他数据类别。"
+                ))
+            }
+        }
+        (overruling)
+    }
 }

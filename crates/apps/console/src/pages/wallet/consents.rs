@@ -20,8 +20,8 @@ use medveil_ledger::state::consent::ConsentEffect;
 use super::{
     Given, Patient,
     grants::{self, checkboxes},
-    overruled,
     phrases::{self, Names, capital, sentence},
+    standing::Standings,
     uses::number,
 };
 use crate::{
@@ -40,7 +40,12 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// The consents in force, each with what the patient can do about it.
-pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
+pub(super) fn section(
+    look: &Look,
+    patient: &Patient,
+    names: &Names,
+    standings: &Standings<'_>,
+) -> Markup {
     let (open, withdrawn): (Vec<_>, Vec<_>) =
         patient.consents.iter().partition(|given| given.consent.withdrawn.is_none());
     html! {
@@ -61,8 +66,7 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                     @if is_over(given) { (parts::mark(Tone::Plain, look.say("Expired", "已到期"))) }
                 }
                 (sentences(look, names, &given.consent.provisions))
-                (overruled::note(look, patient, &given.consent.provisions, now_ms()))
-                (super::recorded::overruling_note(look, patient, given))
+                (standings.consent_note(given.consent.number))
                 form .choices method="post" action={ (patient.path()) "/withdraw" } {
                     input type="hidden" name="consent" value=(given.id);
                     button .danger { (look.say("Withdraw", "撤回")) }

@@ -11,12 +11,14 @@ use medveil_ledger::{
         Recipients,
     },
 };
+use medveil_protocol::choices::Force;
 
 use super::{
     Patient, back,
     consents::sentences,
-    overruled,
     phrases::{self, Names, sentence},
+    referrals,
+    standing::Standings,
 };
 use crate::{
     Console,
@@ -87,9 +89,10 @@ const TEMPLATES: [Template; 5] = [
             en: "Share with doctors at another hospital", zh: "同意其他医院的医生调阅"
         },
         about: Text {
-            en: "Doctors at the hospital I choose may see my records, only to treat me. I get a \
-                 code to show them.",
-            zh: "所选医院的医生可调阅我的病历，仅限诊疗使用。签署后将获得向医生出示的转诊码。",
+            en: "Doctors at the hospital I choose may see my records, only to treat me. For a \
+                 referral or a remote consultation, I get a code to show them.",
+            zh: "所选医院的医生可调阅我的病历，仅限诊疗使用。转诊或远程会诊时，\
+                 需向医生出示签署后获得的转诊码。",
         },
         effect: Effect::Permit,
         purposes: &[Purpose::Referral, Purpose::TeleConsultation, Purpose::EmergencyCare],
@@ -254,21 +257,23 @@ pub(super) async fn sign(
     patient: Patient,
     provision: Provision,
 ) -> Result<Response, Fault> {
-    let now_ms = provision.from_ms;
     let names = Names::of(&visit).await?;
     let look = &*visit;
-    let destination = super::referrals::destination(&provision);
+    let after = patient.after(None, Some(&provision));
+    let standings = Standings::new(look, &names, &after, Some(patient.path()));
+    let standing = standings.of_consent(patient.next_number());
+    let code = match standing.map(|standing| standing.force) {
+        Some(Force::Whole | Force::Part) => referrals::promise(&visit, &patient, &provision).await,
+        _ => html! {},
+    };
     let action = action(&visit, &patient, &names, provision)?;
     let provisions = &action.provisions;
     let asked = Asked {
         title: look.say("Confirm your choice", "确认您的选择"),
         words: html! {
             (sentences(look, &names, provisions))
-            (overruled::note(look, &patient, provisions, now_ms))
-            @if let Some(to) = destination {
-                p { (crate::pages::care::slip::identity_note(look, to.1)) }
-                (signing::continue_at(&(super::referrals::path(&patient, to) + "&signed=")))
-            }
+            (standings.consent_note(patient.next_number()))
+            (code)
             @if provisions[0].effect == Effect::Deny { (super::opt_out::limits(look)) }
             p { (look.say(
                 "You can change your mind at any time, without giving a reason.",

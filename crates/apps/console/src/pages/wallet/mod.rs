@@ -11,10 +11,11 @@
 //! | `withdrawal`, `outlook` | withdrawing a consent; the studies that this stops |
 //! | `opt_out` | stopping all sharing |
 //! | `recorded` | paper forms that the hospital has recorded |
-//! | `overruled` | consents that an objection overrides |
+//! | `choices`, `standing` | the person's decisions under all their numbers; which are in force |
 //! | `guardians` | people who may act for the patient |
 //! | `explained`, `phrases` | an introduction; plain-language terms |
 
+mod choices;
 mod cohorts;
 mod consents;
 mod earnings;
@@ -26,11 +27,11 @@ mod lost;
 mod notices;
 mod opt_out;
 mod outlook;
-mod overruled;
 pub(super) mod phrases;
 mod presence;
 pub(super) mod recorded;
 mod referrals;
+pub(super) mod standing;
 mod uses;
 mod withdrawal;
 
@@ -51,11 +52,9 @@ use medveil_ledger::{
         patient::{self, Enrolment},
     },
 };
-use medveil_protocol::{
-    Event, Inclusion, List, PatientConsents, Record, register::RecordedDecisions,
-};
+use medveil_protocol::{Event, Inclusion, List, PatientConsents, Record, choices::Choices};
 
-use self::phrases::Names;
+use self::{phrases::Names, standing::Standings};
 use super::{ledger, trail};
 use crate::{
     Console,
@@ -98,17 +97,15 @@ struct Patient {
     inclusions: Vec<Inclusion>,
     /// Every consent, the newest first.
     consents: Vec<Given>,
-    /// What the hospital has recorded; `None` if the visitor cannot read it here.
-    recorded: Option<RecordedDecisions>,
+    /// The person's decisions. This handle's account is the first.
+    choices: Choices,
+    /// Whether `choices` has the person's forms and other numbers.
+    knows_forms: bool,
 }
 
 /// A consent as it is now.
 struct Given {
     id: String,
-    /// The number of its versions. Narrowing and withdrawal add one.
-    versions: u64,
-    /// The time of its first version.
-    signed_ms: u64,
     consent: Consent,
 }
 
@@ -121,21 +118,15 @@ impl Patient {
             .find::<Record<patient::Patient>>(format!("patients/{handle}"))
             .await?
             .ok_or_else(unknown)?;
-        let (list, recorded, inclusions) = futures::join!(
+        let (list, inclusions) = futures::join!(
             visit.get::<PatientConsents>(format!("patients/{handle}/consents")),
-            // These two may fail: a patient must be able to withdraw without the register.
-            visit.get::<RecordedDecisions>(format!("patients/{handle}/recorded")),
+            // This may fail: a patient must be able to withdraw without the custodian.
             visit.get::<List<Inclusion>>(format!("patients/{handle}/releases")),
         );
-        let mut consents: Vec<Given> = list?.items.into_iter().map(Given::from).collect();
+        let list = list?.items;
+        let (choices, knows_forms) = choices::load(visit, handle, &list).await?;
+        let mut consents: Vec<Given> = list.into_iter().map(Given::from).collect();
         consents.sort_by_key(|given| std::cmp::Reverse(given.consent.number));
-        // Only forms are compared with the time of signing.
-        if recorded.as_ref().is_ok_and(|recorded| recorded.extract.is_some()) {
-            for given in consents.iter_mut().filter(|given| given.versions > 1) {
-                let since = given.consent.since;
-                given.signed_ms = super::block_time::past(visit, since).await.unwrap_or_default();
-            }
-        }
         let visitor = visit.session().await?.and_then(|session| session.account);
         Ok(Self {
             handle,
@@ -144,7 +135,8 @@ impl Patient {
             inclusions: inclusions.map(|list| list.items).unwrap_or_default(),
             value: found.value,
             consents,
-            recorded: recorded.ok().filter(|recorded| recorded.known),
+            choices,
+            knows_forms,
         })
     }
 
@@ -170,8 +162,7 @@ impl Patient {
 
 impl From<Record<Consent>> for Given {
     fn from(record: Record<Consent>) -> Self {
-        let signed_ms = record.time_ms.unwrap_or_default();
-        Self { id: record.id, versions: record.versions, signed_ms, consent: record.value }
+        Self { id: record.id, consent: record.value }
     }
 }
 
@@ -219,21 +210,23 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
         earnings::section(&visit, &patient),
         visit.get::<List<Event>>(format!("events?about=account/{}&limit=50", patient.handle)),
     )?;
-    let (stopped, offer_to_stop) = opt_out::sections(look, &patient);
+    let standings = Standings::new(look, &names, &patient.choices, Some(patient.path()));
+    let (stopped, offer_to_stop) = opt_out::sections(look, &patient, &standings);
     Ok(visit.page(title).script("wallet.js").body(html! {
         p .kicker { (hospital) }
         h1 { (title) }
         (recovery(look, &patient))
+        (choices::detachment(look, &patient))
         (notices)
-        (stopped)
-        (referrals)
-        (cohorts)
-        (uses)
-        (consents::section(look, &patient, &names))
-        (offer_to_stop)
-        (recorded::section(look, &patient, &names))
-        (grants::section(look, &patient, &names))
-        (earnings)
+        @if !patient.is_detached() { (stopped) (referrals) (cohorts) (uses) }
+        (consents::section(look, &patient, &names, &standings))
+        @if !patient.is_detached() {
+            (offer_to_stop)
+            (choices::section(look, &patient, &standings))
+            (recorded::section(look, &patient, &standings))
+            (grants::section(look, &patient, &names))
+            (earnings)
+        }
         (guardians::section(look, &patient))
         details {
             summary { (look.say("Account history", "账户操作记录")) }

@@ -6,13 +6,12 @@ use medveil_ledger::{
     state::consent::MAX_TERM_MS,
     vocabulary::{
         Commerce, DataClass, DataClasses, Effect, Provision, Purpose, Purposes, Recipients,
-        provision::is_narrower,
     },
 };
 
-use super::{Patient, back, consents::now_ms, grants};
+use super::{Patient, back, grants, standing::Standings};
 use crate::{
-    Console, parts,
+    Console,
     visit::{Fault, Look, Visit},
 };
 
@@ -20,28 +19,26 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/wallet/{handle}/stop", post(stop).get(back))
 }
 
-/// The notice that sharing is stopped, and the offer to stop it. One of them is empty.
-pub(super) fn sections(look: &Look, patient: &Patient) -> (Markup, Markup) {
-    // The ledger's clock may be a little ahead of this one.
-    let soon_ms = now_ms() + 60_000;
-    let wanted = [objection(soon_ms, soon_ms + 1)];
-    let active = patient.consents.iter().filter(|given| given.consent.withdrawn.is_none());
-    let stopped = active
-        .flat_map(|given| given.consent.provisions.iter())
-        .filter(|provision| is_narrower(std::slice::from_ref(*provision), &wanted));
-    let Some(until_ms) = stopped.map(|provision| provision.until_ms).max() else {
-        return (html! {}, offer_objection(look, &patient.path()));
-    };
+/// The notice that sharing is stopped, and the offer to stop it. The offer stays while only
+/// forms stop it, since the hospital can undo a form.
+pub(super) fn sections(
+    look: &Look,
+    patient: &Patient,
+    standings: &Standings<'_>,
+) -> (Markup, Markup) {
+    let everything = objection(0, u64::MAX);
     let notice = html! {
-        section .notice.good {
-            p { strong {
-                (look.say("Sharing is stopped until ", "已停止共享，有效期至 "))
-                (parts::day(until_ms))
-            } }
-            (limits(look))
+        @if standings.refuses_all(&everything) {
+            section .notice.good {
+                p { strong { (look.say("Sharing is stopped.", "已停止共享。")) } }
+                (limits(look))
+            }
         }
     };
-    (notice, html! {})
+    let offer = html! {
+        @if !standings.refuses_all_online(&everything) { (offer_objection(look, &patient.path())) }
+    };
+    (notice, offer)
 }
 
 /// The form that stops sharing. `page` is the path of the patient's page.

@@ -12,16 +12,15 @@ use medveil_ledger::{
         release::Release,
         request::{Request, RequestStatus, Subject},
     },
-    terms::{ConsentMode, Terms},
-    vocabulary::{Effect, Provision, Use},
+    vocabulary::Provision,
 };
-use medveil_protocol::{Record, StudySummary};
+use medveil_protocol::{Record, StudySummary, choices::Choices};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::{
     Given, Patient, grants,
     phrases::Names,
-    presence::{Presence, decide, widest},
+    presence::{Presence, decide},
     uses::Asked,
 };
 use crate::visit::{Fault, Look, Visit, part};
@@ -44,8 +43,8 @@ struct Study {
 /// What a patient is about to sign.
 struct Change<'a> {
     patient: &'a Patient,
-    withdrawn: &'a Given,
-    objection: Option<&'a Provision>,
+    /// Their choices after signing.
+    after: Choices,
 }
 
 impl Outlook {
@@ -55,7 +54,8 @@ impl Outlook {
         withdrawn: &Given,
         objection: Option<&Provision>,
     ) -> Self {
-        let change = Change { patient, withdrawn, objection };
+        let change =
+            Change { patient, after: patient.after(Some(withdrawn.consent.number), objection) };
         Self(timeout(LIST_TIMEOUT, change.studies(visit)).await.ok().and_then(Result::ok))
     }
 
@@ -170,8 +170,8 @@ impl Change<'_> {
         let contract = visit.get::<Record<Contract>>(contract).await?.value;
         let asked = Asked::new(&request);
         let used = asked.used(now_ms, grant.until_ms);
-        let [before, after] =
-            [false, true].map(|is_signed| self.presence(is_signed, &used, &contract.terms));
+        let [before, after] = [&self.patient.choices, &self.after]
+            .map(|choices| decide(self.patient, choices.now(), &used, &contract.terms));
         if !before.is_possible() && !after.is_possible() {
             return Ok(None);
         }
@@ -180,29 +180,4 @@ impl Change<'_> {
         let title = summary.map_or_else(|| contract.label.to_string(), |summary| summary.title);
         Ok(Some(Study { title, recipient: request.organisation, after }))
     }
-
-    /// The patient's standing in a study, before or after the change is signed.
-    fn presence(&self, is_signed: bool, used: &Use<'_>, terms: &Terms) -> Presence {
-        let (ended, open): (Vec<_>, Vec<_>) = self.patient.consents.iter().partition(|given| {
-            given.consent.withdrawn.is_some() || is_signed && given.id == self.withdrawn.id
-        });
-        let open = Vec::from_iter(open.iter().filter_map(|given| widest(given.consent.clone())));
-        let objects = is_signed && self.objection.is_some_and(|denial| denial.denies(used));
-        let mut ended = ended.iter().flat_map(|given| given.consent.provisions.iter());
-        let ends_forms =
-            terms.consent == ConsentMode::Required && ended.any(|rule| revokes(rule, used));
-        match decide(self.patient, &open, u64::MAX, used, terms) {
-            Presence::Waived => Presence::Waived,
-            _ if objects => Presence::Denied,
-            Presence::Recorded | Presence::Unknown if ends_forms => Presence::NotPermitted,
-            presence => presence,
-        }
-    }
-}
-
-/// Whether withdrawing a provision also ends a paper consent to a use (REG-5). The tag of a study
-/// cannot be read here, so nothing is promised for a provision with one.
-fn revokes(provision: &Provision, used: &Use<'_>) -> bool {
-    let denial = Provision { effect: Effect::Deny, until_ms: u64::MAX, ..provision.clone() };
-    provision.effect == Effect::Permit && provision.study.is_none() && denial.denies(used)
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, Local, Utc};
 use medveil_ledger::{
+    OrganisationId,
     role::Role,
     state::organisation::Organisation,
     vocabulary::{Commerce, DataClass, DataClasses, Effect, Provision, Purpose, Recipients},
@@ -30,6 +31,14 @@ impl Names {
     /// The name of an organisation in the language of the page, or its id.
     pub(crate) fn say<'a>(&'a self, look: &Look, id: &'a str) -> &'a str {
         self.0.get(id).map_or(id, |(name, _)| in_language(look.language, name))
+    }
+
+    /// The id and role of each organisation.
+    pub(super) fn members(&self) -> Vec<(OrganisationId, Role)> {
+        let members = self.0.iter().filter_map(|(id, (_, role))| {
+            Some((id.parse().ok()?, *Role::ALL.iter().find(|known| known.name() == role)?))
+        });
+        members.collect()
     }
 
     /// The organisations of a role: ids and names.
@@ -136,12 +145,10 @@ pub(super) fn sentence(look: &Look, names: &Names, provision: &Provision) -> Str
     let anyone = *recipients == Recipients::anyone();
     let who = who(look, names, recipients);
     let purposes = join(look, purposes.iter().map(|it| purpose(look, *it)));
-    let what = match effect {
-        Effect::Permit => what(look, classes),
-        // "Nobody may use all my data" would leave a part to everybody.
-        Effect::Deny => what(look, classes).replacen("all my data", "any of my data", 1),
-    };
-    let until = match provision.until_ms {
+    let what = what(look, *effect, classes);
+    // A refusal never expires, whatever end it states.
+    let until_ms = if *effect == Effect::Deny { u64::MAX } else { provision.until_ms };
+    let until = match until_ms {
         u64::MAX => "further notice".to_owned(),
         until_ms => day(until_ms),
     };
@@ -164,7 +171,7 @@ pub(super) fn sentence(look: &Look, names: &Names, provision: &Provision) -> Str
         }
         Language::Zh => {
             let who = if anyone { "任何成员机构" } else { &who };
-            let is_open = provision.until_ms == u64::MAX;
+            let is_open = until_ms == u64::MAX;
             let term = if is_open { "长期有效".to_owned() } else { format!("{until} 到期") };
             let may = if *effect == Effect::Permit { "可以" } else { "不得" };
             let profit = match (effect, commerce) {
@@ -179,15 +186,23 @@ pub(super) fn sentence(look: &Look, names: &Names, provision: &Provision) -> Str
     }
 }
 
-/// The classes of a provision in one phrase. A nearly complete set lists its exceptions.
-fn what(look: &Look, classes: &DataClasses) -> String {
+/// The classes of a provision in one phrase. A nearly complete permission lists its exceptions. A
+/// denial never does, since they would sound like a permission.
+fn what(look: &Look, effect: Effect, classes: &DataClasses) -> String {
     let missing = DataClass::ALL.iter().filter(|class| !classes.contains(*class));
     let missing: Vec<&str> = missing.map(|it| class(look, *it)).collect();
     match (look.language, missing.len()) {
+        // "Nobody may use all my data" would leave a part to everybody.
+        (Language::En, 0) if effect == Effect::Deny => "any of my data".to_owned(),
+        (Language::Zh, 0) if effect == Effect::Deny => "任何数据".to_owned(),
         (Language::En, 0) => "all my data".to_owned(),
         (Language::Zh, 0) => "全部数据".to_owned(),
-        (Language::En, 1..=4) => format!("all my data except {}", join(look, missing)),
-        (Language::Zh, 1..=4) => format!("全部数据（{}除外）", join(look, missing)),
+        (Language::En, 1..=4) if effect == Effect::Permit => {
+            format!("all my data except {}", join(look, missing))
+        }
+        (Language::Zh, 1..=4) if effect == Effect::Permit => {
+            format!("全部数据（{}除外）", join(look, missing))
+        }
         (Language::En, _) => {
             format!("my {}", join(look, classes.iter().map(|it| class(look, *it))))
         }

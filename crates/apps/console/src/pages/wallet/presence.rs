@@ -5,16 +5,19 @@
 
 use maud::{Markup, html};
 use medveil_ledger::{
+    Digest,
     state::{
-        consent::{Answer, Consent, answer},
         contract::Contract,
         release::Release,
         request::{Request, RequestStatus},
     },
     terms::{ConsentMode, Terms},
-    vocabulary::{Effect, Provision, Provisions, Use},
+    vocabulary::Use,
 };
-use medveil_protocol::Record;
+use medveil_protocol::{
+    Record,
+    choices::{Ruling, Snapshot, Verdict},
+};
 
 use super::{
     Patient,
@@ -90,7 +93,7 @@ impl Presence {
     }
 }
 
-/// Applies the rule of `medveil_ledger::decision::is_in_cohort` to the consents at a height.
+/// The patient's standing when the patients of a request were selected.
 pub(super) async fn presence(
     visit: &Visit,
     patient: &Patient,
@@ -99,42 +102,44 @@ pub(super) async fn presence(
 ) -> Result<Presence, Fault> {
     let asked = Asked::new(request);
     let path = format!("contracts/{}?at={cohort_at}", request.ask.contract);
-    let (from_ms, contract, consents) = futures::try_join!(
-        block_time::of(visit, cohort_at),
-        visit.get::<Record<Contract>>(path),
-        in_force(visit, patient, cohort_at),
-    )?;
+    let (from_ms, contract) =
+        futures::try_join!(block_time::of(visit, cohort_at), visit.get::<Record<Contract>>(path))?;
     let until_ms = match &request.status {
         RequestStatus::Granted(grant) => grant.until_ms,
         _ => from_ms + 1,
     };
     let used = asked.used(from_ms, until_ms);
-    Ok(decide(patient, &consents, cohort_at, &used, &contract.value.terms))
+    Ok(decide(patient, patient.choices.at(cohort_at), &used, &contract.value.terms))
 }
 
-/// The standing that these signed consents give, with the forms that were recorded by a height.
+/// The standing that some decisions give. A page must not say that a patient is in no release when
+/// their consent to one study, which it cannot read, is the reason why they are.
 pub(super) fn decide(
     patient: &Patient,
-    consents: &[Consent],
-    height: u64,
+    decisions: Snapshot,
     used: &Use<'_>,
     terms: &Terms,
 ) -> Presence {
-    let mode = &terms.consent;
-    let recorded = super::recorded::answer_at(patient, height, used, terms.study);
-    let stands = |consent: &&Consent| {
-        super::recorded::stands_at(patient, consent, height, used, terms.study)
+    if matches!(terms.consent, ConsentMode::Waiver { .. }) {
+        return Presence::Waived;
+    }
+    let (study, needs_consent) = (terms.study, terms.consent == ConsentMode::Required);
+    let decisions = if study.is_some() { decisions.for_any_study() } else { decisions };
+    let used = Use { study: study.map(|study| Digest(study.0)), ..used.clone() };
+    let Some(Verdict { ruling, account }) = decisions.verdict(&used, study, needs_consent) else {
+        return Presence::Unknown;
     };
-    let by = consents.iter().find(stands);
-    match answer(consents, used) {
-        _ if matches!(mode, ConsentMode::Waiver { .. }) => Presence::Waived,
-        Answer::Denied => Presence::Denied,
-        _ if by.is_some() => Presence::Permitted(by.map(|by| by.number)),
-        _ if recorded == Some(Answer::Denied) => Presence::Denied,
-        _ if recorded == Some(Answer::Permitted) => Presence::Recorded,
-        _ if recorded.is_none() => Presence::Unknown,
-        _ if *mode == ConsentMode::OptOut => Presence::NotObjected,
-        _ => Presence::NotPermitted,
+    match ruling {
+        Ruling::Signed(number) => Presence::Permitted((account == Some(0)).then_some(number)),
+        Ruling::Recorded => Presence::Recorded,
+        Ruling::Objected(_) | Ruling::Refused => Presence::Denied,
+        Ruling::Silent
+            if !patient.knows_forms && !decisions.beats_forms(&used, study, needs_consent) =>
+        {
+            Presence::Unknown
+        }
+        Ruling::Silent if !needs_consent => Presence::NotObjected,
+        Ruling::Silent | Ruling::Revoked => Presence::NotPermitted,
     }
 }
 
@@ -161,88 +166,5 @@ pub(super) fn basis(look: &Look, patient: &Patient, presence: Presence) -> Marku
         @if let Presence::Permitted(Some(by)) = presence {
             " (" a href={ (patient.path()) "#consent-" (by) } { (number(look, by)) } ")"
         }
-    }
-}
-
-/// The patient's consents that were in force at a height, as they were then, at their widest.
-pub(super) async fn in_force(
-    visit: &Visit,
-    patient: &Patient,
-    height: u64,
-) -> Result<Vec<Consent>, Fault> {
-    let mut found = Vec::new();
-    for given in patient.consents.iter().filter(|given| given.consent.since <= height) {
-        let then = if given.versions == 1 {
-            given.consent.clone()
-        } else {
-            let then = visit
-                .get::<Record<Consent>>(format!("consents/{}?at={height}", part(&given.id)))
-                .await?;
-            then.value
-        };
-        found.extend(Some(then).filter(|then| then.withdrawn.is_none()).and_then(widest));
-    }
-    Ok(found)
-}
-
-/// A consent at its widest. A sentence may name one study by a tag that only patient and hospital
-/// can read. A page must not say that the patient is in no release when such a study is the reason
-/// why they are. So such a permission counts for every study, and such a denial for none.
-pub(super) fn widest(consent: Consent) -> Option<Consent> {
-    let provisions = consent.provisions.iter().cloned().filter_map(|provision| {
-        let denies_one = provision.effect == Effect::Deny && provision.study.is_some();
-        (!denies_one).then_some(Provision { study: None, ..provision })
-    });
-    let provisions = Provisions::new(provisions.collect()).ok()?;
-    Some(Consent { provisions, ..consent })
-}
-
-#[cfg(test)]
-mod tests {
-    use medveil_ledger::{
-        AccountId, Digest,
-        role::Role,
-        vocabulary::{Commerce, DataClass, DataClasses, Purpose, Purposes, Recipients},
-    };
-
-    use super::*;
-
-    #[test]
-    fn a_consent_to_one_study_may_be_the_reason_for_any() {
-        let classes = DataClasses::new([DataClass::Conditions]).unwrap();
-        let provision = |effect| Provision {
-            effect,
-            purposes: Purposes::new([Purpose::HealthResearch]).unwrap(),
-            recipients: Recipients::anyone(),
-            classes: classes.clone(),
-            commerce: Commerce::Excluded,
-            study: Some(Digest([5; 32])),
-            from_ms: 0,
-            until_ms: 100,
-        };
-        let consent = |provisions: Vec<Provision>| Consent {
-            patient: AccountId([1; 32]),
-            organisation: "hospital-1".parse().unwrap(),
-            number: 1,
-            provisions: Provisions::new(provisions).unwrap(),
-            form: Digest([0; 32]),
-            signed_by: AccountId([1; 32]),
-            since: 1,
-            withdrawn: None,
-        };
-        let used = Use {
-            purposes: &[Purpose::DiseaseResearch],
-            recipient: "institute-1".parse().unwrap(),
-            role: Role::Research,
-            classes: &classes,
-            commercial: false,
-            study: None,
-            from_ms: 1,
-            until_ms: 2,
-        };
-        let both = consent(vec![provision(Effect::Permit), provision(Effect::Deny)]);
-        assert_eq!(answer([&both], &used), Answer::Denied);
-        assert_eq!(answer([&widest(both).unwrap()], &used), Answer::Permitted);
-        assert!(widest(consent(vec![provision(Effect::Deny)])).is_none());
     }
 }

@@ -4,14 +4,13 @@ use maud::{Markup, html};
 use medveil_ledger::{
     Action,
     state::request::Request,
-    vocabulary::{Purpose, Use, provision::cover},
+    vocabulary::{Purpose, Use},
 };
 use medveil_protocol::{Event, List, Record};
 
 use super::{
     Patient,
     phrases::{self, Names},
-    presence::in_force,
 };
 use crate::{
     parts::{self, Tone},
@@ -78,7 +77,7 @@ async fn row(
         "access.granted" => {
             let id = parts::text(facts.get("request"));
             let request = visit.get::<Record<Request>>(format!("requests/{}", part(&id))).await?;
-            let why = basis(visit, patient, event, &request.value).await?;
+            let why = basis(look, patient, event, &request.value);
             let seen = html! {
                 span {
                     (parts::mark(Tone::Plain, look.say("Access granted", "已允许调阅"))) " "
@@ -136,19 +135,14 @@ fn audit_row(look: &Look, names: &Names, event: &Event) -> Vec<Markup> {
 }
 
 /// The consent that permitted a use, as it was then.
-async fn basis(
-    visit: &Visit,
-    patient: &Patient,
-    event: &Event,
-    request: &Request,
-) -> Result<Markup, Fault> {
+fn basis(look: &Look, patient: &Patient, event: &Event, request: &Request) -> Markup {
     let (height, asked) = (event.height, Asked::new(request));
     let from_ms = event.time_ms;
     let used = asked.used(from_ms, event.facts.number("until_ms").unwrap_or(from_ms));
-    let then = in_force(visit, patient, height).await?;
-    let permitting = then.iter().find(|consent| cover(&consent.provisions, &used));
-    let look = &**visit;
-    Ok(html! {
+    let then = patient.choices.at(height).for_any_study();
+    let mut consents = then.consents(0).iter();
+    let permitting = consents.find(|it| it.provisions.iter().any(|permit| permit.covers(&used)));
+    html! {
         @match permitting {
             Some(consent) => {
                 a href={ "#consent-" (consent.number) } { (number(look, consent.number)) }
@@ -160,7 +154,7 @@ async fn basis(
                 }
             }
         }
-    })
+    }
 }
 
 /// The name of a consent or objection.
