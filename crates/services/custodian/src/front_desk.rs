@@ -332,10 +332,10 @@ impl<'a, L: Ledger + Clone> FrontDesk<'a, L> {
         Ok(None)
     }
 
-    /// The person's handle, during the term of its code. An older account changes hands only by
-    /// the replacement of its key, to which its holder can object (PAT-5).
+    /// The number's handle or else the person's, during the term of its code. An older account
+    /// changes hands only by the replacement of its key, to which its holder can object (PAT-5).
     fn cancellable(&self, record: &str) -> Result<Option<Tie>, RegisterError> {
-        let Some(tie) = self.wallet(record)?.or(self.tie(record)?) else { return Ok(None) };
+        let Some(tie) = self.tie(record)?.or(self.wallet(record)?) else { return Ok(None) };
         let ledger = &self.custodian.ledger;
         let first = version::<Patient>(ledger, &tie.handle, 1)?.map(|first| first.value.enrolment);
         let Some(Enrolment::Invited { until_ms }) = first else { return Ok(None) };

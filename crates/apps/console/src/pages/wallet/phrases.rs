@@ -97,7 +97,8 @@ pub(super) fn purpose(look: &Look, purpose: Purpose) -> &'static str {
         Purpose::MedicalEducation => "medical education",
         Purpose::Oversight => "regulatory oversight",
     };
-    look.say(en, purpose.chinese())
+    let zh = if purpose == Purpose::NoRestriction { "任何用途" } else { purpose.chinese() };
+    look.say(en, zh)
 }
 
 /// A class of data, as it follows "my" in a sentence.
