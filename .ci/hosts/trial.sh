@@ -148,7 +148,7 @@ admit() {
 }
 
 adopt_rules() {
-  enact change-parameters rules=5 idle-interval-ms=60000
+  enact change-parameters rules=6 idle-interval-ms=60000
 }
 
 # An idle chain makes no block for longer than a stall takes, and its nodes stay ready.

@@ -1,4 +1,5 @@
-//! The patients whom a recipient must delete. Reading them needs no grant in force.
+//! The patients whom a recipient must delete, or who have left a linked study. Reading them needs
+//! no grant in force.
 
 use axum::{
     Extension,
@@ -7,7 +8,7 @@ use axum::{
     response::Response,
 };
 use medveil_ledger::{
-    ObjectRef, ReleaseId,
+    Digest, ObjectRef, ReleaseId,
     role::Capacity,
     state::{
         account::Account,
@@ -16,6 +17,7 @@ use medveil_ledger::{
         project::{Deliveries, Project},
         release::Release,
         request,
+        study::Study,
     },
 };
 use medveil_protocol::{DeletionList, DeletionListRequest, build};
@@ -73,6 +75,29 @@ pub(crate) async fn for_member(
         let wanted = serde_json::from_slice::<DeletionListRequest>(&body);
         let key = wanted.map_err(|_| Problem::of("request.malformed"))?.key;
         let sealed = custody.sealed_deletion_list(id, key).await;
+        Ok(UnsignedAnswer::bytes(sealed.ok_or_else(unavailable)?))
+    })
+    .await
+}
+
+/// Returns this hospital's withdrawals from a linked study to the node of another. Only one that
+/// has had patients evaluated for the study has a use for them.
+pub(crate) async fn of_study(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Response {
+    let ledger = app.clone();
+    respond(&app, request, |custody, caller, body| async move {
+        let id: Digest = hex_id(&id)?;
+        let study = require::<Study>(&ledger, &id).await?;
+        if caller.capacity != Capacity::Custodian || !study.spent.contains_key(&caller.organisation)
+        {
+            return Err(not_allowed(caller));
+        }
+        let wanted = serde_json::from_slice::<DeletionListRequest>(&body);
+        let key = wanted.map_err(|_| Problem::of("request.malformed"))?.key;
+        let sealed = custody.sealed_withdrawals(id, key).await;
         Ok(UnsignedAnswer::bytes(sealed.ok_or_else(unavailable)?))
     })
     .await

@@ -19,7 +19,7 @@ use crate::refusal::{Refusal, refusals};
 use crate::role::Role;
 use crate::state::budget::Budget;
 use crate::state::care::CARE_RULES;
-use crate::state::consent::{Answer, Consent, answer};
+use crate::state::consent::{Answer, Consent, LASTING_RULES, answer, without_lapsed_denials};
 use crate::state::contract::{Contract, ContractRefusal, Standing};
 use crate::state::coverage;
 use crate::state::dataset::Dataset;
@@ -365,7 +365,7 @@ struct GrantTerm {
     is_new: bool,
 }
 
-/// DEC-4, DEC-5: checks the patients' consents, and returns the end of the grant.
+/// DEC-4, DEC-5, CON-6: checks the patients' consents, and returns the end of the grant.
 fn check_consent(
     state: &State<'_>,
     ask: &Ask,
@@ -423,7 +423,10 @@ fn check_consent(
     if matches!(terms.consent, ConsentMode::Waiver { .. }) {
         return Ok(until_ms);
     }
-    let consents = state.consents(&patient, &record)?;
+    let mut consents = state.consents(&patient, &record)?;
+    if Parameters::edition(state)? < LASTING_RULES {
+        consents = without_lapsed_denials(consents, used.from_ms);
+    }
     match (answer(&consents, &used), &terms.consent) {
         (Answer::Denied, _) => Err(DecisionRefusal::Denied { patient }.into()),
         (Answer::Silent, _) if occasion == (Occasion::View { on_paper: true }) => Ok(until_ms),

@@ -445,6 +445,11 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         => studies::members,
         "the answer to a granted batch, for members' nodes" "成员节点请求对已获准批次求值",
         Op::bytes(EVALUATION).takes_bytes(GRANTED);
+    peer_study_withdrawals(id): Signed POST "/internal/v1/studies/{id}/withdrawals"
+        => deletions::of_study,
+        "encrypted tokens of those who have left a study, for its hospitals' nodes"
+        "参与研究的医院节点读取加密的撤回者令牌",
+        Op::bytes(SEALED).takes::<DeletionListRequest>();
     peer_job_message(id, message): Signed GET "/internal/v1/jobs/{id}/{message}"
         => custody::job_message,
         "a sealed message of a job, for members' nodes" "成员节点读取任务的密封消息",

@@ -32,6 +32,7 @@ pub struct Custodian<L, V, I = Never> {
     /// How long a folder with changed records must be unchanged before it is copied.
     pub(crate) quiet_time: Duration,
     pub(crate) joint: Memory,
+    pub(crate) linkage: crate::linkage::Linkage,
     pub(crate) recovery: crate::recovery::Attempts,
     pub(crate) review: crate::register::Review,
     pub(crate) stops: crate::project::stopped::Stops,
@@ -124,6 +125,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             live_sources,
             quiet_time: Duration::ZERO,
             joint,
+            linkage: Default::default(),
             recovery: Default::default(),
             review: Default::default(),
             stops: Default::default(),

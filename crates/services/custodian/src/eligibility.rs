@@ -76,6 +76,17 @@ impl<'a> Eligibility<'a> {
         tie: Option<(AccountId, Digest)>,
         forms: &Forms,
     ) -> Result<bool, LedgerError> {
+        self.admits_reading(ledger, tie, forms, |consents| consents)
+    }
+
+    /// Like [`Self::admits`], with the signed consents as `read` returns them.
+    pub(crate) fn admits_reading(
+        &self,
+        ledger: &dyn Reader,
+        tie: Option<(AccountId, Digest)>,
+        forms: &Forms,
+        read: impl FnOnce(Vec<Consent>) -> Vec<Consent>,
+    ) -> Result<bool, LedgerError> {
         let (mut consents, mut tag) = (Vec::new(), None);
         if let Some((handle, salt)) = tie {
             tag = self.tag(salt);
@@ -91,6 +102,7 @@ impl<'a> Eligibility<'a> {
                 }
             }
         }
+        let mut consents = read(consents);
         let mut signed = self.with_use(tag, |used| answer(&consents, used));
         if signed == Answer::Permitted && !self.any_stands(ledger, &consents, tag, forms)? {
             (signed, consents) = (Answer::Silent, Vec::new());

@@ -176,6 +176,7 @@ pub use custodian::{Custodian, Turn, openings_file, reason_digest};
 pub use error::CustodianError;
 pub use interrupt::{Interrupt, Interrupted, Never, Point};
 pub use ledger::{Done, Ledger, LedgerError, Reader, Tip};
+pub use linkage::{StudyWithdrawal, study_withdrawals};
 pub use plan_store::PlanStore;
 pub use reason::Reason;
 pub use recovery::Unrecovered;

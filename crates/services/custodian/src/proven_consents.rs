@@ -3,7 +3,8 @@
 //! prove.
 
 use medveil_ledger::state::challenge::Challenge;
-use medveil_ledger::state::consent::Answer;
+use medveil_ledger::state::consent::{Answer, LASTING_RULES, without_lapsed_denials};
+use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::state::register::{Register, signatures_key};
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Obligations, Subject};
@@ -14,7 +15,7 @@ use medveil_protocol::register::RecordedDecision;
 use crate::eligibility::{Arrival, Eligibility, Forms, prefetch};
 use crate::exclusions::Witness;
 use crate::grant::Grant;
-use crate::ledger::{LedgerError, Prefetched, Reader, Tip, version};
+use crate::ledger::{LedgerError, Prefetched, Reader, Tip, at, version};
 use crate::persons::Issuer;
 use crate::project::continuation::earlier_figures;
 use crate::register::OpenedRegister;
@@ -39,6 +40,8 @@ pub(crate) struct Moment {
     tip: Tip,
     obligations: Obligations,
     register: Option<Versioned<Register>>,
+    /// Whether the rules in force let a refusal end at the time that it states.
+    lets_refusals_lapse: bool,
 }
 
 /// What the owner says about a patient.
@@ -94,18 +97,27 @@ impl<'a> ProvenConsents<'a> {
             obligations: &moment.obligations,
             ..Eligibility::new(self.grant, self.owner, moment.tip)
         };
+        // Before rules 6, an honest owner may have kept an expired refusal, or dropped it (CON-6).
+        let may_lapse = claim == Claim::Included && moment.lets_refusals_lapse;
+        let now_ms = moment.tip.time_ms;
         let forms = match (self.recorded(moment, patient), claim) {
-            // The order within a day cannot be proven, so it is assumed to be right.
-            (Some(decisions), _) => Forms {
-                answer: rule.recorded(&self.ledger)?(decisions),
-                decisions: decisions.to_vec(),
-                arrival: if claim == Claim::Excluded { Arrival::After } else { Arrival::Before },
-            },
+            (Some(decisions), _) => {
+                let mut decisions = decisions.to_vec();
+                decisions.retain(|form| !(may_lapse && form.provision.has_lapsed(now_ms)));
+                // The order within a day cannot be proven, so it is assumed to be right.
+                let arrival =
+                    if claim == Claim::Excluded { Arrival::After } else { Arrival::Before };
+                let answer = rule.recorded(&self.ledger)?(&decisions);
+                Forms { answer, decisions, arrival }
+            }
             // Without a proof, the register counts against the owner.
             (None, Claim::Excluded) => Forms::only(Answer::Permitted),
             (None, Claim::Included) => return Ok(false),
         };
-        rule.admits(&self.ledger, patient.tie, &forms)
+        rule.admits_reading(&self.ledger, patient.tie, &forms, |consents| match may_lapse {
+            true => without_lapsed_denials(consents, now_ms),
+            false => consents,
+        })
     }
 
     /// Whether a patient may be missing from the release, since this version or an earlier one
@@ -156,7 +168,9 @@ impl Moment {
     ) -> Result<Self, LedgerError> {
         let tip = Tip { height, time_ms: ledger.time_ms(height)? };
         let register = Eligibility::new(grant, owner, tip).register(ledger)?;
-        Ok(Self { tip, obligations: grant.obligations.clone(), register })
+        let rules = at::<Parameters>(ledger, &(), height)?.map_or(1, |found| found.value.rules);
+        let lets_refusals_lapse = rules < LASTING_RULES;
+        Ok(Self { tip, obligations: grant.obligations.clone(), register, lets_refusals_lapse })
     }
 }
 

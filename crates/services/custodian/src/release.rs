@@ -148,6 +148,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 self.restart(job, &mut progress)?;
                 continue;
             }
+            self.follow_withdrawals_from(id, &grant)?;
             // A hold may have been raised, or found lost, since the selection.
             self.review_refusals()?;
             let members = self.store.members(id, job.version)?;

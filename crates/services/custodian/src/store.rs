@@ -215,6 +215,7 @@ impl Store {
         db.execute_batch(PAYROLL_TABLES)?;
         db.execute_batch(crate::care::TABLES)?;
         db.execute_batch(crate::exports::TABLES)?;
+        db.execute_batch(crate::linkage::TABLE)?;
         db.execute_batch(crate::losses::TABLE)?;
         db.execute_batch(membership::TABLE)?;
         db.execute_batch(crate::persons::TABLES)?;

@@ -41,10 +41,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.note_events()?;
         self.recover_links()?;
         self.review_refusals()?;
+        self.note_study_leavers()?;
         self.recover_releases()?;
         self.renew_releases()?;
         // A release that was posted just before a crash may be destroyed in this turn.
         let mut failed = self.index_releases().err();
+        self.follow_withdrawals()?;
         let mut jobs = self.store.open_jobs()?;
         jobs.sort_by_key(|job| !Progress::is_handed_in(job));
         for job in jobs {
@@ -107,6 +109,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let cursor = *last;
             let (mut jobs, mut bound) = (Vec::new(), Vec::new());
             for (_, event) in &events {
+                self.linkage.note(event, self.ledger.organisation());
                 match event.kind.as_ref() {
                     "patient.enrolled" => bound.push(AccountId(event.object.id)),
                     "request.submitted" => self.note_count(RequestId(event.object.id))?,

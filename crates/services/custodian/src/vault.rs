@@ -5,6 +5,8 @@ use std::path::Path;
 use medveil_ledger::{CustodyId, Digest, OrganisationId, ReleaseId, RequestId, Slug};
 use medveil_protocol::document::Document;
 
+use crate::linkage::StudyWithdrawal;
+
 /// Custody fails now. A later attempt may succeed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("custody: {0}")]
@@ -55,6 +57,18 @@ pub trait Vault {
         _request: &[u8],
     ) -> Vec<Result<Vec<u8>, VaultError>> {
         holders.iter().map(|holder| Err(VaultError(format!("no route to `{holder}`")))).collect()
+    }
+
+    /// Asks another hospital of a linked study who has left it.
+    ///
+    /// # Errors
+    /// [`VaultError`].
+    fn study_withdrawals(
+        &self,
+        hospital: OrganisationId,
+        _study: Digest,
+    ) -> Result<Vec<StudyWithdrawal>, VaultError> {
+        Err(VaultError(format!("no route to `{hospital}`")))
     }
 
     /// Asks another member for a sealed message of a job. The caller checks its digest.
@@ -108,6 +122,14 @@ impl<V: Vault + ?Sized> Vault for std::sync::Arc<V> {
         request: &[u8],
     ) -> Vec<Result<Vec<u8>, VaultError>> {
         (**self).evaluate(holders, study, request)
+    }
+
+    fn study_withdrawals(
+        &self,
+        hospital: OrganisationId,
+        study: Digest,
+    ) -> Result<Vec<StudyWithdrawal>, VaultError> {
+        (**self).study_withdrawals(hospital, study)
     }
 
     fn message(

@@ -8,7 +8,8 @@ use std::{
 };
 
 use medveil_custodian::{
-    Custodian, Done, Ledger, LedgerError, Reader, Settings, Tip, Vault, VaultError, bundle,
+    Custodian, Done, Ledger, LedgerError, Reader, Settings, StudyWithdrawal, Tip, Vault,
+    VaultError, bundle,
 };
 use medveil_ledger::{
     Action, ChainId, CustodyId, Digest, Event, Key, OrganisationId, Outcome, Refusal, RequestId,
@@ -240,6 +241,14 @@ impl Vault for NodeVault {
             Err(error) => Err(VaultError(error.to_string())),
         });
         answers.collect()
+    }
+
+    fn study_withdrawals(
+        &self,
+        hospital: OrganisationId,
+        study: Digest,
+    ) -> Result<Vec<StudyWithdrawal>, VaultError> {
+        self.custody.ask_for_withdrawals(&self.ledger.runtime, hospital, study).map_err(VaultError)
     }
 
     fn message(

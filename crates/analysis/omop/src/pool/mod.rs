@@ -61,6 +61,7 @@ pub fn pool(
         return Err(message!("pool.input", "a release is given twice", "同一份发布被重复指定"));
     }
     site::name_all(&mut sites);
+    let left_out = site::withdraw_from_all(&mut sites, job)?;
     let output = Output { folder: out, parquet: options.parquet };
     let mut persons = Persons::new(sites.iter().all(|site| site.plan.links()));
     let mut concepts = Concepts::new(&sites, options.vocabulary, job)?;
@@ -76,7 +77,7 @@ pub fn pool(
     site::write_all(&sites, &output)?;
     write_source(options.vocabulary, &output, job)?;
 
-    let summary = Summary::new(&sites, counts, &persons, options);
+    let summary = Summary::new(&sites, counts, (&persons, left_out), options);
     let (about, receipts) = (out.join(ABOUT), out.join(ABOUT).join("receipts"));
     std::fs::create_dir_all(&receipts).map_err(file_error(&receipts))?;
     sites.iter().try_for_each(|site| site.copy_receipt(&receipts))?;

@@ -1,5 +1,6 @@
 //! One hospital's release.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::action::Change;
@@ -12,7 +13,7 @@ use medveil_errors::{Coded as _, Message, message};
 
 use super::output::Output;
 use crate::csv::file_error;
-use crate::model::{Domain, Field};
+use crate::model::{Domain, Field, PERSON_ID};
 use crate::source::{EachCells, Table};
 
 const RECEIPT: &str = "receipt.json";
@@ -29,6 +30,8 @@ pub struct Site {
     pub(super) folder: PathBuf,
     pub(super) receipt: Receipt,
     pub(super) plan: Plan,
+    /// The pseudonyms whose rows are not pooled.
+    withdrawn: BTreeSet<String>,
 }
 
 impl Site {
@@ -64,14 +67,22 @@ impl Site {
                 folder.display()
             ));
         }
-        Ok(Site { name: name.to_owned(), number: 0, folder: folder.to_owned(), receipt, plan })
+        let (name, folder) = (name.to_owned(), folder.to_owned());
+        Ok(Site { name, number: 0, folder, receipt, plan, withdrawn: BTreeSet::new() })
+    }
+
+    /// States the pseudonyms that the hospital has taken back from its earlier deliveries.
+    #[must_use]
+    pub fn with_withdrawn(self, withdrawn: BTreeSet<String>) -> Site {
+        Site { withdrawn, ..self }
     }
 
     pub(super) fn has(&self, domain: Domain) -> bool {
         self.receipt.files.iter().any(|file| file.path == file_name(domain))
     }
 
-    /// Passes these cells of each row to `each`. A column that was not released is empty.
+    /// Passes these cells of each row to `each`, unless its patient is withdrawn. A column that was
+    /// not released is empty.
     pub(super) fn each_row(
         &self,
         domain: Domain,
@@ -85,10 +96,11 @@ impl Site {
         };
         let (path, mut rows) = (self.folder.join(name), 0);
         let table = Table::open(&path, job)?;
-        let columns = Vec::from_iter(columns.iter().map(|name| table.position(name)));
+        let names = std::iter::once(&PERSON_ID).chain(columns);
+        let columns = Vec::from_iter(names.map(|name| table.position(name)));
         table.each_row(&columns, job, &mut |cells| {
             rows += 1;
-            each(cells)
+            if self.withdrawn.contains(cells[0]) { Ok(()) } else { each(&cells[1..]) }
         })?;
         let (path, released) = (path.display(), file.output.records);
         if rows != released {
@@ -123,6 +135,26 @@ pub(super) fn name_all(sites: &mut [Site]) {
             site.name = format!("site-{number}");
         }
     }
+}
+
+/// Withdraws from all linked sites whomever one has withdrawn. The rest of a person would be false
+/// data: without the hospital where they died, they survive. Returns the number of such persons
+/// whom a site still delivers.
+pub(super) fn withdraw_from_all(sites: &mut [Site], job: &Job<'_>) -> Result<usize, Message> {
+    let linked = sites.iter().filter(|site| site.plan.links());
+    let withdrawn = BTreeSet::from_iter(linked.flat_map(|site| site.withdrawn.iter().cloned()));
+    if withdrawn.is_empty() {
+        return Ok(0);
+    }
+    let mut delivered = BTreeSet::new();
+    for site in sites.iter_mut().filter(|site| site.plan.links()) {
+        site.each_row(Domain::Person, &[PERSON_ID], job, &mut |row| {
+            delivered.extend(withdrawn.get(row[0]));
+            Ok(())
+        })?;
+        site.withdrawn.clone_from(&withdrawn);
+    }
+    Ok(delivered.len())
 }
 
 /// Writes the sites. OMOP's events name only a provider, so each site is one too.

@@ -26,6 +26,8 @@ pub struct Summary {
     shared_shifts: bool,
     persons_at_several_sites: usize,
     persons_without_birth_year: usize,
+    /// Those whom one site has withdrawn, while another still delivers them.
+    persons_left_out: usize,
     disagreements: Disagreements,
     risk: Risk,
     /// The lowest limit that the plans set for a single release.
@@ -46,7 +48,7 @@ impl Summary {
     pub(super) fn new(
         sites: &[Site],
         counts: Vec<SiteCounts>,
-        persons: &Persons,
+        (persons, persons_left_out): (&Persons, usize),
         options: &PoolOptions<'_>,
     ) -> Summary {
         let site = |(site, tables): (&Site, SiteCounts)| SiteSummary {
@@ -64,6 +66,7 @@ impl Summary {
             shared_shifts: sites.iter().all(|site| site.plan.links()),
             persons_at_several_sites: persons.shared(),
             persons_without_birth_year: persons.without_birth_year(),
+            persons_left_out,
             disagreements: persons.disagreements(),
             risk: persons.risk(),
             risk_limit: limits.reduce(f64::min),
@@ -123,6 +126,13 @@ impl Summary {
                 phrase!(
                     "the data are incomplete; not delivered: {missing}",
                     "数据不完整；未交付：{missing}"
+                )
+            }),
+            (self.persons_left_out > 0).then(|| {
+                phrase!(
+                    "persons left out entirely, since one of their sites has withdrawn them: {}",
+                    "{} 人已被其就诊机构之一撤回，因此整体未纳入",
+                    self.persons_left_out
                 )
             }),
             limit.map(|limit| {

@@ -10,6 +10,7 @@ mod entries;
 mod periods;
 mod rules;
 mod typed_cells;
+mod withdrawals;
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;

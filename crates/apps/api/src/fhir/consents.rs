@@ -87,8 +87,10 @@ fn provision(provision: &Provision) -> Value {
     });
     let mut period = json!({});
     period["start"] = json!(instant(provision.from_ms));
-    // The end of a period belongs to it, that of a provision does not.
-    period["end"] = json!(instant(provision.until_ms.saturating_sub(1)));
+    // A denial has no end. That of a period belongs to it, and that of a provision does not.
+    if provision.effect == Effect::Permit {
+        period["end"] = json!(instant(provision.until_ms.saturating_sub(1)));
+    }
     value["period"] = period;
     let actors = actors(&provision.recipients);
     if !actors.is_empty() {

@@ -17,7 +17,8 @@ pub(super) const TEXTS: &[Texts] = &[
                  \n  medveil consent grant --permit health-research --deny \
                  genetic-research,ancestry-research --account wallet.key\
                  \n  medveil consent grant --provisions sentences.toml --account wallet.key\n\n\
-                 没有语句允许的即不允许；禁止优先于一切允许，包括其他授权中的允许。\
+                 没有语句允许的即不允许；禁止优先于一切允许，包括其他授权中的允许，\
+                 且在撤回之前一直有效。\
                  允许某一用途即允许其所含的用途（见 docs/spec/vocabulary.md）。\n\
                  授权可随时缩小或撤回，在收录它的区块内生效。",
             ),
@@ -32,7 +33,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ),
             ("study", "只针对某一研究，写作 发起机构/标签；账本只得到标签值，不得到研究名称"),
             ("salt", "标签值的盐值，由患者与医院共有"),
-            ("lasting", "自即日起的期限，如 730d；最长十年 [默认：365d]"),
+            ("lasting", "“允许”自即日起的期限，如 730d；最长十年 [默认：365d]"),
             ("provisions", "写有授权语句的 TOML 或 JSON 文件：[[provision]] 及其全部内容"),
             ("patient", "由监护人代签时，患者的账号 [默认：签署的账户]"),
             ("form_of", "向患者出示的知情同意书；其 SHA-256 上链"),
@@ -138,7 +139,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("recipient", "角色或机构，以逗号分隔 [默认：任何机构]"),
             ("class", "数据类别，以逗号分隔 [默认：全部]"),
             ("commerce", "商业用途：excluded、included 或 only"),
-            ("until", "有效期的最后一天 [同意默认：十年]"),
+            ("until", "同意有效期的最后一天；拒绝没有期限 [默认：十年]"),
         ],
     ),
     (
@@ -210,7 +211,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ),
             ("study", "只针对某一研究，写作 发起机构/标签；账本只得到标签值，不得到研究名称"),
             ("salt", "标签值的盐值，由患者与医院共有"),
-            ("lasting", "自即日起的期限，如 730d；最长十年 [默认：365d]"),
+            ("lasting", "“允许”自即日起的期限，如 730d；最长十年 [默认：365d]"),
             ("provisions", "写有授权语句的 TOML 或 JSON 文件：[[provision]] 及其全部内容"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
         ],

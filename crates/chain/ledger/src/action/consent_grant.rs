@@ -29,6 +29,8 @@ use crate::vocabulary::Provisions;
 /// >
 /// > CON-3: a denial takes effect in the block that carries it: open requests about the patient are
 /// > decided again, releases of cohorts that it can touch are not used any more.
+/// >
+/// > CON-6: from rules 6, a denial holds until it is withdrawn, whatever end it states.
 ///
 /// See `docs/spec/consents.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -55,7 +57,7 @@ impl Execute for ConsentGrant {
             key: KeyUse::Everyday,
             while_frozen: false,
         },
-        rules: &["PAT-4", "CON-1", "CON-2", "CON-3"],
+        rules: &["PAT-4", "CON-1", "CON-2", "CON-3", "CON-6"],
     };
 
     fn verify(&self, _: ChainId) -> Result<(), Halt> {

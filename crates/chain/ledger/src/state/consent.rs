@@ -105,6 +105,34 @@ impl ConsentEffect {
 /// The longest duration of a consent: 10 years, in milliseconds.
 pub const MAX_TERM_MS: u64 = 3_653 * 86_400_000;
 
+/// The first edition of the rules in which the ledger ignores the end of a denial (CON-6).
+pub const LASTING_RULES: u64 = 6;
+
+impl Provision {
+    /// The provision as it is signed now. A denial must state an end (CON-2), and gets the latest
+    /// one, because a ledger under rules 1 to 5 still reads it.
+    #[must_use]
+    pub fn for_signing(self, now_ms: u64) -> Self {
+        match self.effect {
+            Effect::Permit => self,
+            Effect::Deny => {
+                Self { until_ms: self.from_ms.max(now_ms).saturating_add(MAX_TERM_MS), ..self }
+            }
+        }
+    }
+}
+
+/// Consents as rules 1 to 5 read them: without the denials that [have
+/// lapsed](Provision::has_lapsed).
+pub fn without_lapsed_denials(consents: Vec<Consent>, now_ms: u64) -> Vec<Consent> {
+    let remainder = |consent: Consent| {
+        let kept = consent.provisions.iter().filter(|provision| !provision.has_lapsed(now_ms));
+        let provisions = Provisions::new(kept.cloned().collect()).ok()?;
+        Some(Consent { provisions, ..consent })
+    };
+    consents.into_iter().filter_map(remainder).collect()
+}
+
 refusals! {
     /// The reasons to refuse an action on a consent.
     pub enum ConsentRefusal in "consent" {

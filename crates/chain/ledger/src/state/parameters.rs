@@ -108,7 +108,7 @@ parameters! {
 }
 
 /// The newest edition of the rules that this program knows (TX-14).
-pub const NEWEST_RULES: u64 = 5;
+pub const NEWEST_RULES: u64 = 6;
 
 /// The number of parameters in the first chains. Later ones are written only if they differ from
 /// their defaults, so that chains without them keep their bytes.

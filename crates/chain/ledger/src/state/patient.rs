@@ -3,6 +3,14 @@
 //! A handle is the id of the patient's account. It comes from a key that the hospital draws at
 //! random for the enrolment code, and is different at each hospital. Only the hospital can link it
 //! to a record.
+//!
+//! - **A code is a key,** because one that is checked against a digest could be stolen from a
+//!   pending transaction.
+//! - **A lost key waits,** or a hospital could silently consent in its patients' names. Meanwhile a
+//!   patient without a guardian cannot withdraw; the members can vote to freeze. A vote on every
+//!   lost phone would not scale.
+//! - **Handles are random,** because identity numbers can be guessed. A custodian derives them with
+//!   a keyed pseudorandom function of the record's id, so that it can find them again after a loss.
 
 use std::collections::BTreeSet;
 

@@ -2,7 +2,7 @@
 //! [`Consent.provision`](https://hl7.org/fhir/R4/consent.html).
 //!
 //! A consent **covers** a use if one provision permits all of it, and no provision denies any part
-//! of it. A use without a permission is not permitted, and a denial always wins.
+//! of it. A use without a permission is not permitted. A denial always wins, and never expires.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
@@ -77,7 +77,7 @@ pub struct Provision {
     pub study: Option<Digest>,
     /// The beginning, in milliseconds since 1970.
     pub from_ms: u64,
-    /// The end, exclusive.
+    /// The end of a permission, exclusive. A denial has no end, whatever it states here.
     pub until_ms: u64,
 }
 
@@ -136,7 +136,20 @@ impl Provision {
             && self.commerce.includes(used.commercial)
             && (self.study.is_none() || used.study.is_none() || self.study == used.study)
             && self.from_ms < used.until_ms
-            && used.from_ms < self.until_ms
+    }
+
+    /// The time at which the provision expires; `u64::MAX` if it never does (CON-6).
+    pub const fn end_ms(&self) -> u64 {
+        match self.effect {
+            Effect::Permit => self.until_ms,
+            Effect::Deny => u64::MAX,
+        }
+    }
+
+    /// Whether this is a denial whose stated end has passed. Rules 1 to 5 ignore such a denial, so
+    /// this serves only to repeat or to judge what was decided under them.
+    pub fn has_lapsed(&self, now_ms: u64) -> bool {
+        self.effect == Effect::Deny && self.until_ms <= now_ms
     }
 
     fn includes(&self, purpose: Purpose) -> bool {
@@ -249,6 +262,14 @@ mod tests {
         assert!(cover(&[permit(), denial.clone()], &other));
         let commercial = Provision { commerce: Commerce::Only, ..denial };
         assert!(cover(&[permit(), commercial], &used));
+    }
+
+    #[test]
+    fn a_denial_outlasts_its_stated_end() {
+        let classes = classes();
+        let denial = Provision { effect: Effect::Deny, from_ms: 10, until_ms: 20, ..permit() };
+        assert!(!cover(&[permit(), denial.clone()], &used(&classes)));
+        assert_eq!((denial.end_ms(), permit().end_ms()), (u64::MAX, 200));
     }
 
     #[test]

@@ -267,3 +267,37 @@ fn a_pending_request_about_a_patient_is_refused_by_a_denial() {
     let vote = RequestVote { request, approve: true };
     assert_eq!(chain.refused(&key(1), vote).name, "request.status");
 }
+
+#[test]
+fn from_rules_6_a_denial_holds_until_it_is_withdrawn() {
+    let mut chain = Chain::new();
+    let changes = [(state::parameters::Parameter::Rules, 5)].into();
+    chain.enact(measure::ChangeParameters { changes });
+    let dataset = chain.dataset(1);
+    let patient = chain.patient(1, 1);
+    let permission = permit(&chain, Purpose::TeleConsultation);
+    let until_ms = chain.now_ms() + DAY_MS;
+    let denial = Provision { effect: Effect::Deny, until_ms, ..permission.clone() };
+    chain.consent(patient, 1, permission);
+    let objection = chain.consent(patient, 1, denial.clone());
+    let contract = chain.publish(1, "consult", consultation(&chain, [dataset]));
+    let about = ask_about(contract, dataset, patient);
+    chain.wait_ms(2 * DAY_MS);
+
+    // Old blocks must replay as they were decided.
+    let request = chain.request(RESEARCHER, about.clone());
+    assert!(matches!(chain.decided(request).status, RequestStatus::Granted(_)));
+
+    chain.adopt_newest_rules();
+    let submit = RequestSubmit { ask: about.clone() };
+    assert_eq!(chain.refused(&key(RESEARCHER), submit).name, "decision.denied");
+
+    // The end that it stated does not keep the patient from narrowing the consent.
+    let provisions = Provisions::new(vec![denial.for_signing(chain.now_ms())]).unwrap();
+    chain.apply_as(patient, &wallet(1), ConsentNarrow { consent: objection, provisions });
+    assert!(matches!(chain.decided(request).status, RequestStatus::Ended { .. }));
+
+    chain.apply_as(patient, &wallet(1), ConsentWithdraw { consent: objection });
+    let request = chain.request(RESEARCHER, about);
+    assert!(matches!(chain.decided(request).status, RequestStatus::Granted(_)));
+}

@@ -132,10 +132,11 @@ impl RecordedDecision {
         self.kind.effect() == Effect::Permit
     }
 
-    /// Whether it has neither expired, nor been wholly overridden by one of `all`.
+    /// Whether it has neither expired, which only a consent can, nor been wholly overridden by one
+    /// of `all`.
     pub fn is_in_force(&self, all: &[Self], now_ms: u64) -> bool {
-        let mut current = all.iter().filter(|other| other.provision.until_ms > now_ms);
-        self.provision.until_ms > now_ms
+        let mut current = all.iter().filter(|other| other.provision.end_ms() > now_ms);
+        self.provision.end_ms() > now_ms
             && !(self.permits() && all.iter().any(|other| other.replaces(self)))
             && !current.any(|other| {
                 other.permits() != self.permits() && self.is_within(other) && self.yields_to(other)
@@ -171,14 +172,10 @@ impl RecordedDecision {
 
     /// Whether this consent has no effect, because a refusal of the same day includes it.
     pub fn is_contradicted_by(&self, refusal: &Self) -> bool {
-        let (own, other) = (&self.provision, &refusal.provision);
-        (self.kind, other.effect) == (DecisionKind::Consent, Effect::Deny)
+        (self.kind, refusal.provision.effect) == (DecisionKind::Consent, Effect::Deny)
             && self.date_ms == refusal.date_ms
             && !self.lifts(refusal)
-            && is_narrower(
-                std::slice::from_ref(own),
-                &[Provision { effect: Effect::Permit, ..other.clone() }],
-            )
+            && self.is_within(refusal)
     }
 }
 
@@ -333,6 +330,24 @@ mod tests {
             all.push(consent(GeneralResearch, 3));
             assert_eq!(decide(&all, GeneticResearch), Answer::Permitted);
         }
+    }
+
+    #[test]
+    fn a_stored_objection_outlasts_its_end_and_the_consent_that_lifted_it() {
+        let mut objection = consent(HealthResearch, 1);
+        objection.kind = DecisionKind::Objection;
+        (objection.provision.effect, objection.provision.until_ms) = (Effect::Deny, 10);
+        let mut all = vec![consent(HealthResearch, 0), objection.clone()];
+        assert_eq!(decide(&all, HealthResearch), Answer::Denied);
+        assert!(objection.is_in_force(&all, 50) && !all[0].is_in_force(&all, 50));
+
+        all.push(consent(HealthResearch, 2));
+        assert_eq!(decide(&all, HealthResearch), Answer::Permitted);
+        assert!(!objection.is_in_force(&all, 50));
+
+        all[2].provision.until_ms = 40;
+        assert_eq!(decide(&all, HealthResearch), Answer::Denied);
+        assert!(objection.is_in_force(&all, 50));
     }
 
     #[test]

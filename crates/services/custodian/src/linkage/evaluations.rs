@@ -3,7 +3,7 @@
 //! Each batch is a file with its outputs, and with the members' answers for an auditor. So a
 //! patient is paid for once, whatever the number of releases and versions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
@@ -14,6 +14,8 @@ use medveil_ledger::state::study::batch_digest;
 use medveil_ledger::{DatasetId, Digest};
 use medveil_quorum::oprf::Output;
 
+use super::identities::Identity;
+use super::tokens::token;
 use crate::error::{CustodianError, file_fault};
 use crate::files::make_private;
 use crate::openings::OpenedBatch;
@@ -65,6 +67,28 @@ impl Evaluations {
     /// The evaluation of an input, and the digest of its batch.
     pub(super) fn of(&self, input: &str) -> Option<&(Digest, Evaluated)> {
         self.known.get(&self.digests.tag(&[input.as_bytes()]))
+    }
+
+    /// The distinct inputs of these patients that are not evaluated yet, in order.
+    pub(super) fn missing(&self, identities: &BTreeMap<String, Identity>) -> Vec<Vec<u8>> {
+        let inputs: BTreeSet<&str> =
+            identities.values().filter_map(|identity| identity.patient.input()).collect();
+        inputs.into_iter().filter(|input| self.of(input).is_none()).map(Vec::from).collect()
+    }
+
+    /// The token of an input, if it is evaluated.
+    pub(super) fn token(&self, input: &str) -> Option<Digest> {
+        self.of(input).map(|(_, evaluated)| token(&evaluated.output))
+    }
+
+    /// The record numbers of these patients, each with its token.
+    pub(super) fn tokens<'a>(
+        &self,
+        identities: &'a BTreeMap<String, Identity>,
+    ) -> impl Iterator<Item = (&'a String, Option<Digest>)> {
+        identities.iter().map(|(number, Identity { patient, .. })| {
+            (number, patient.input().and_then(|input| self.token(input)))
+        })
     }
 
     /// A batch with the members' answers.

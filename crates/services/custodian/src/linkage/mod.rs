@@ -8,10 +8,17 @@
 //!
 //! The study is the one that the contract names. Only patients of the release are evaluated. If
 //! that cannot be done, the release waits or ends: it never gets local pseudonyms instead.
+//!
+//! A patient who leaves the study at one hospital leaves it at all: `leavers` lists them by their
+//! `tokens`, and `following` applies the lists of the others.
 
 mod evaluations;
+mod following;
 pub(crate) mod identities;
+mod leavers;
 pub(crate) mod pins;
+mod releases;
+mod tokens;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,14 +31,20 @@ use medveil_ledger::state::study::{
     Evaluation, Study, StudyRefusal, batch_digest, evaluation_id, organisation_of,
 };
 use medveil_ledger::terms::Terms;
-use medveil_ledger::{DatasetId, Digest, Outcome};
+use medveil_ledger::{DatasetId, Digest, OrganisationId, Outcome, ReleaseId};
 use medveil_linkage::{matched_code, unmatched_code};
 use medveil_quorum::oprf::Blinded;
 use medveil_quorum::{Key, Member, Tally};
 
 use self::evaluations::{Evaluated, Evaluations};
+use self::following::Report;
 use self::identities::Identity;
+use self::leavers::Search;
+pub(crate) use self::leavers::credible_day;
 use self::pins::Pins;
+use self::tokens::LinkedRelease;
+pub(crate) use self::tokens::TABLE;
+pub use self::tokens::{StudyWithdrawal, study_withdrawals};
 use crate::custodian::Custodian;
 use crate::error::JobError;
 use crate::interrupt::Interrupt;
@@ -47,6 +60,18 @@ use crate::vault::Vault;
 /// The inputs of one batch. An auditor gets the whole batch of each patient who is drawn, with the
 /// answers of a quorum: 200 kB if there are seven members.
 const BATCH: usize = 1024;
+
+/// What a custodian remembers of linked studies between its turns. A restart rebuilds it.
+#[derive(Default)]
+pub(crate) struct Linkage {
+    /// Whether the withdrawals from a study concern a release.
+    is_linked: BTreeMap<ReleaseId, bool>,
+    searches: BTreeMap<ReleaseId, Search>,
+    /// Whether a patient may have lifted a refusal since those searches.
+    has_new_decisions: bool,
+    /// The lists of the other hospitals, by study.
+    reports: BTreeMap<(Digest, OrganisationId), Report>,
+}
 
 /// The study of a contract.
 pub(crate) fn study_of(terms: &Terms) -> Result<Digest, Reason> {
@@ -66,17 +91,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let study = study_of(terms)?;
         let mut identities = linkable(dataset, patients, purpose)?;
         pins::apply(pins, &mut identities);
-        let inputs: BTreeSet<&str> =
-            identities.values().filter_map(|identity| identity.patient.input()).collect();
         let (_, key) = self.dataset(id)?;
         let mut evaluations = Evaluations::open(&self.settings.folder, id, &key, study)?;
-        let new = inputs.into_iter().filter(|input| evaluations.of(input).is_none());
-        let new: Vec<Vec<u8>> = new.map(Vec::from).collect();
+        let new = evaluations.missing(&identities);
         // A study that has ended gets no further release. A version without a patient who has
         // withdrawn is still made.
         if purpose.version == 1 || !new.is_empty() {
             self.evaluate(study, &new, &key, &mut evaluations)?;
         }
+        let release = LinkedRelease { id: purpose.release, dataset: id, study };
+        self.store.set_tokens(release, evaluations.tokens(&identities))?;
+
         let secrets = purpose.keys.study(purpose.release, purpose.plan.head.suite);
         // A code that is missing here stops the run.
         let known = identities.iter().filter_map(|(number, Identity { patient, .. })| {

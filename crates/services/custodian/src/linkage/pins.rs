@@ -69,7 +69,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// The inputs that the recipient's delivery before has used.
-    fn inputs_before(
+    pub(super) fn inputs_before(
         &self,
         delivery: (ReleaseId, u64),
         progress: &Progress,

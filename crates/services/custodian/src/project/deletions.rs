@@ -1,7 +1,7 @@
 //! What a recipient must delete, given the deliveries of all hospitals of a project.
 //!
-//! A patient decides at each hospital separately, and no hospital knows where else they were
-//! treated. So only the recipient can tell whether a withdrawal leaves any of a person's rows.
+//! Each hospital lists the pseudonyms that it no longer delivers. Another may still deliver one:
+//! until it has learnt of the withdrawal, or because the patient only left one hospital's export.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

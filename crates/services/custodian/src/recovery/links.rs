@@ -55,7 +55,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.recovery.denials.clear();
         let has_register = self.posted_register()?.is_some();
         for handle in self.store.unlinked()? {
-            if has_denial(&ledger, handle, tip.height, tip.time_ms)?
+            if has_denial(&ledger, handle, tip.height)?
                 || has_register && !revoked(&ledger, handle, tip.height)?.is_empty()
             {
                 self.recovery.denials.push(handle);
@@ -135,7 +135,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(());
         }
         // A node answers this once it has the events of the block.
-        let time_ms = self.ledger.time_ms(height)?;
+        self.ledger.time_ms(height)?;
         if !self.ledger.has_all_events() {
             return Err(held("node.history_missing").into());
         }
@@ -155,7 +155,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let ledger = prefetch(&self.ledger, unlinked.iter().copied())?;
         for handle in unlinked {
-            if has_denial(&ledger, handle, height, time_ms)?
+            if has_denial(&ledger, handle, height)?
                 || relies_on_register && !revoked(&ledger, handle, height)?.is_empty()
             {
                 return Err(held("custodian.unlinked_denials").into());
@@ -165,19 +165,18 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 }
 
-/// Whether a handle has an unexpired denial in the state after a block.
+/// Whether a handle has a denial in the state after a block.
 pub(crate) fn has_denial(
     ledger: &dyn Reader,
     handle: AccountId,
     height: u64,
-    time_ms: u64,
 ) -> Result<bool, LedgerError> {
     let Some(patient) = at::<Patient>(ledger, &handle, height)? else { return Ok(false) };
     for number in patient.value.open {
         let id = ConsentId::derive(ledger.chain(), handle, number);
         let Some(consent) = at::<Consent>(ledger, &id, height)? else { continue };
         let mut provisions = consent.value.provisions.iter();
-        if provisions.any(|rule| rule.effect == Effect::Deny && rule.until_ms > time_ms) {
+        if provisions.any(|rule| rule.effect == Effect::Deny) {
             return Ok(true);
         }
     }

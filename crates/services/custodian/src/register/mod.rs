@@ -19,6 +19,7 @@ mod duties;
 mod fhir;
 mod holds;
 mod import;
+mod linked;
 mod narrowing;
 mod notes;
 mod number_holds;

@@ -472,11 +472,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     fn signed_refusals<'a>(&self, ties: &'a [Tie]) -> Result<Vec<SignedRefusal<'a>>, LedgerError> {
-        let Tip { height, time_ms } = self.ledger.tip()?;
+        let height = self.ledger.tip()?.height;
         let ledger = prefetch(&self.ledger, ties.iter().map(|tie| tie.handle))?;
         let mut found = Vec::new();
         for tie in ties {
-            let denies = has_denial(&ledger, tie.handle, height, time_ms)?;
+            let denies = has_denial(&ledger, tie.handle, height)?;
             let mut refusals =
                 if denies { Vec::new() } else { revoked(&ledger, tie.handle, height)? };
             refusals.iter_mut().for_each(|refusal| refusal.study = None);
@@ -515,7 +515,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let refusals = all.iter().filter(|decision| decision.kind.effect() == Effect::Deny);
             for refusal in refusals.filter(|refusal| refusal.is_in_force(&all, now_ms)) {
                 let provision = &refusal.provision;
-                if !is_found {
+                // One from another hospital has its exact id, though the patient may have left.
+                if !is_found && refusal.form != super::linked::FORM {
                     unresolved.unknown.entry(typed.clone()).or_default().push(provision.clone());
                 }
                 let copy = copies.iter().find(|copy| copy.decision == *refusal);
@@ -643,7 +644,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// Stores and posts a batch of the custodian's own. Returns whether the ledger has it.
-    fn post_batch(
+    pub(super) fn post_batch(
         &self,
         fill: impl FnOnce(&mut Batch<'_>) -> Result<(), RegisterError>,
     ) -> Result<bool, RegisterError> {

@@ -170,7 +170,7 @@ impl<'a> Fields<'a> {
         let until = if self.until == "长期" { "" } else { self.until };
         let end = optional("until", until, |text| {
             self.day(text).filter(|last| *last >= date_ms).map(|last| last + DAY_MS)
-        })?;
+        });
         Ok(Provision {
             effect,
             purposes: Purposes::new(purposes.unwrap_or_default()).map_err(|_| "purpose")?,
@@ -186,10 +186,11 @@ impl<'a> Fields<'a> {
             study,
             from_ms: from_ms.filter(|from_ms| permits && *from_ms > date_ms).unwrap_or(0),
             until_ms: match kind {
-                // The end of a withdrawal would revive the consent.
                 DecisionKind::Withdrawal => u64::MAX,
-                DecisionKind::Objection => end.unwrap_or(u64::MAX),
-                _ => end.unwrap_or(date_ms + MAX_TERM_MS),
+                // No refusal expires. The form's date is stored all the same, because repeating an
+                // import after a restore must give the root that was posted.
+                DecisionKind::Objection => end.ok().flatten().unwrap_or(u64::MAX),
+                _ => end?.unwrap_or(date_ms + MAX_TERM_MS),
             },
         })
     }

@@ -1,8 +1,8 @@
 //! Tests of releases with the pseudonyms of a study, which seven members compute.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use medveil_custodian::audit::Fault;
@@ -95,6 +95,8 @@ struct Members {
     safe: Safe,
     down: &'static [u8],
     lying: &'static [u8],
+    /// The custodians' folders of the other hospitals that answer.
+    hospitals: BTreeMap<OrganisationId, PathBuf>,
 }
 
 impl Vault for Members {
@@ -130,15 +132,31 @@ impl Vault for Members {
         };
         holders.iter().map(answer).collect()
     }
+
+    fn study_withdrawals(
+        &self,
+        hospital: OrganisationId,
+        study: Digest,
+    ) -> Result<Vec<StudyWithdrawal>, VaultError> {
+        let folder = self.hospitals.get(&hospital).ok_or_else(|| VaultError("down".into()))?;
+        study_withdrawals(folder, study).map_err(|error| VaultError(error.to_string()))
+    }
 }
 
 fn turn_with(world: &World, down: &'static [u8], lying: &'static [u8]) -> Turn {
-    let members = Members { safe: world.safe.clone(), down, lying };
+    let members = Members { safe: world.safe.clone(), down, lying, hospitals: BTreeMap::new() };
     Custodian::open(world.settings(), world.book.clone(), members).unwrap().turn().unwrap()
 }
 
 pub fn turn(world: &World) -> Turn {
     turn_with(world, &[], &[])
+}
+
+/// A turn of a hospital that can reach another.
+pub fn turn_beside(world: &World, other: &World) -> Turn {
+    let hospitals = [(other.book.organisation(), other.settings().folder)].into();
+    let members = Members { safe: world.safe.clone(), down: &[], lying: &[], hospitals };
+    Custodian::open(world.settings(), world.book.clone(), members).unwrap().turn().unwrap()
 }
 
 pub fn identity_number(person: u8) -> String {
@@ -147,7 +165,7 @@ pub fn identity_number(person: u8) -> String {
 
 /// The tables of a hospital. `people.csv` says who each patient is, and `note` in the visits tells
 /// the tests. Person 20 has no identity number, and person 21 has no name either.
-fn tables(people: RangeInclusive<u8>, number: impl Fn(u8) -> String) -> [(String, String); 2] {
+pub fn tables(people: RangeInclusive<u8>, number: impl Fn(u8) -> String) -> [(String, String); 2] {
     let who = |person| match person {
         20 => format!("{},,赵敏,1991-05-06\n", number(person)),
         21 => format!("{},,无名氏,\n", number(person)),
@@ -162,7 +180,7 @@ fn tables(people: RangeInclusive<u8>, number: impl Fn(u8) -> String) -> [(String
 }
 
 /// The first hospital, with these people.
-fn first(people: RangeInclusive<u8>) -> World {
+pub fn first(people: RangeInclusive<u8>) -> World {
     let world = World::new(0).holding(tables(people, patient), LINKED);
     world.chain().adopt_newest_rules();
     turn(&world);
@@ -339,7 +357,7 @@ fn a_custodian_that_stops_after_paying_does_not_pay_again() {
 }
 
 /// The evaluations that a custodian keeps for a study.
-fn kept(world: &World, study: Digest) -> std::path::PathBuf {
+fn kept(world: &World, study: Digest) -> PathBuf {
     let folder = world.settings().folder.join(format!("linkage/{}-{study}", world.dataset));
     std::fs::read_dir(folder).unwrap().next().unwrap().unwrap().path()
 }
@@ -403,7 +421,8 @@ fn pseudonyms_under_another_key_than_the_studys_are_caught() {
         }
     }
     let book = Book { lie: Some(lie), forge: Some(forge), ..world.book.clone() };
-    let members = Members { safe: world.safe.clone(), down: &[], lying: &[] };
+    let members =
+        Members { safe: world.safe.clone(), down: &[], lying: &[], hospitals: BTreeMap::new() };
     Custodian::open(world.settings(), book, Elsewhere(members, own)).unwrap().turn().unwrap();
     caught(&world, request, 10, Verdict::OtherPlan, Fault::Link);
 }

@@ -50,9 +50,10 @@ pub enum ConsentCommand {
                             \n  medveil consent grant --provisions sentences.toml --account \
                             wallet.key\n\n\
                             A use needs a provision that permits it, and a denial overrides the \
-                            permissions of all consents. A purpose includes its narrower \
-                            purposes (docs/spec/vocabulary.md). A consent can be narrowed and \
-                            withdrawn at any time, with effect in the same block.")]
+                            permissions of all consents. It holds until it is withdrawn. A \
+                            purpose includes its narrower purposes (docs/spec/vocabulary.md). A \
+                            consent can be narrowed and withdrawn at any time, with effect in the \
+                            same block.")]
     Grant(Box<GrantArgs>),
     /// Narrow a consent; to permit more, give another
     #[command(after_help = "Example:\
@@ -177,7 +178,7 @@ pub struct SentenceArgs {
     /// The salt of the tag, which patient and hospital share
     #[arg(long, value_name = "HEX", requires = "study")]
     pub salt: Option<Digest>,
-    /// The validity period, such as 730d; at most ten years [default: 365d]
+    /// How long a permission lasts, such as 730d; at most ten years [default: 365d]
     #[arg(long = "for", value_name = "SPAN", value_parser = parse_span)]
     pub lasting: Option<u64>,
     /// Read the provisions from a TOML or JSON file with `[[provision]]` entries instead
@@ -220,7 +221,7 @@ pub struct NarrowArgs {
     pub common: TransactionArgs,
 }
 
-/// The default duration of a consent: a year, in milliseconds.
+/// The default duration of a permission: a year, in milliseconds.
 const LASTING_MS: u64 = 365 * 86_400_000;
 
 /// A file of provisions.
@@ -240,7 +241,7 @@ impl SentenceArgs {
         before: Option<&Provision>,
     ) -> Result<Provisions, Failure> {
         if let Some(file) = &self.provisions {
-            return list(text_file::parse::<File>(file)?.provision);
+            return list(text_file::parse::<File>(file)?.provision, now_ms);
         }
         if self.permit.is_empty() && self.deny.is_empty() {
             return Err(Failure::unusable("a consent needs --permit, --deny or --provisions"));
@@ -284,11 +285,12 @@ impl SentenceArgs {
             let commerce = self.commerce.unwrap_or(Commerce::Included);
             sentences.push(Provision { effect: Effect::Deny, purposes, commerce, ..base });
         }
-        list(sentences)
+        list(sentences, now_ms)
     }
 }
 
-fn list(sentences: Vec<Provision>) -> Result<Provisions, Failure> {
+fn list(sentences: Vec<Provision>, now_ms: u64) -> Result<Provisions, Failure> {
+    let sentences = sentences.into_iter().map(|sentence| sentence.for_signing(now_ms)).collect();
     Provisions::new(sentences).map_err(|error| Failure::unusable(format!("sentences: {error}")))
 }
 
@@ -344,7 +346,8 @@ fn row(item: &Record<Consent>, console: &Console) -> Vec<String> {
             .map(|purpose| purpose.label(console));
         names.collect::<Vec<_>>().join(" ")
     };
-    let until = provisions.iter().map(|provision| provision.until_ms).max();
+    let permits = provisions.iter().filter(|provision| provision.effect == Effect::Permit);
+    let until = permits.map(|provision| provision.until_ms).max();
     vec![
         value.number.to_string(),
         purposes(Effect::Permit),
@@ -372,6 +375,12 @@ fn grant(args: &GrantArgs, console: &Console) -> Result<(), Failure> {
         Failure::unusable(console.text("invalid response from the node", "节点的回答无法解读"))
     })?;
     let effect = ConsentEffect::of(&provisions).granted();
+    if args.sentences.lasting.is_some() && !args.sentences.deny.is_empty() {
+        console.note(console.text(
+            "--for does not limit a denial, which holds until it is withdrawn",
+            "--for 不限制拒绝的期限：拒绝在撤回之前一直有效",
+        ));
+    }
     let answer = signer.act(ConsentGrant { patient, number, provisions, form }, console)?;
     let consent = ConsentId::derive(signer.chain(), patient, number);
     let said = console.say(
@@ -396,7 +405,7 @@ fn narrow(args: &NarrowArgs, console: &Console) -> Result<(), Failure> {
     if args.sentences.provisions.is_none() {
         all.extend(denials.cloned());
     }
-    let provisions = list(all)?;
+    let provisions = list(all, now_ms)?;
     let answer = signer.act(ConsentNarrow { consent, provisions }, console)?;
     let said = console
         .say(format!("consent/{consent} narrowed"), format!("已缩小 consent/{consent} 的授权范围"));

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use clap::Args;
+use medveil_custodian::project::WITHDRAWN;
 use medveil_errors::{Coded as _, message};
 use medveil_omop::{PoolOptions, Shares, Site, Summary};
 use medveil_run::Stage;
@@ -177,14 +178,25 @@ pub(in crate::command) fn pool(
 ) -> Result<Summary, Failure> {
     let cancelled = interruptible();
     let job = reading(&cancelled);
-    let sites = releases.iter().map(|(name, folder)| Site::open(name, folder, &job));
-    let sites = sites.collect::<Result<Vec<_>, _>>().map_err(Failure::invalid)?;
+    let sites = releases.iter().map(|(name, folder)| open_site(name, folder, &job));
+    let sites = sites.collect::<Result<Vec<_>, _>>()?;
     let inputs = Vec::from_iter(releases.iter().map(|(_, folder)| folder.clone()));
     let stage = Stage::new(out, &inputs, overwrite).map_err(Failure::invalid)?;
     let summary =
         medveil_omop::pool(sites, options, stage.path(), &job).map_err(Failure::invalid)?;
     stage.publish().map_err(Failure::invalid)?;
     Ok(summary)
+}
+
+/// Opens a release with its list of withdrawn patients. A first delivery has none.
+fn open_site(name: &str, folder: &Path, job: &Job<'_>) -> Result<Site, Failure> {
+    let site = Site::open(name, folder, job).map_err(Failure::invalid)?;
+    let path = folder.join(WITHDRAWN);
+    match std::fs::read_to_string(&path) {
+        Ok(list) => Ok(site.with_withdrawn(list.lines().map(str::to_owned).collect())),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(site),
+        Err(error) => Err(at(&path)(error)),
+    }
 }
 
 fn reading(cancelled: &AtomicBool) -> Job<'_> {

@@ -105,7 +105,7 @@ async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     };
     let state = match consent.withdrawn {
         Some(_) => parts::mark(Tone::Bad, look.say("withdrawn", "已撤回")),
-        None if consent.provisions.iter().all(|provision| provision.until_ms <= now_ms()) => {
+        None if consent.provisions.iter().all(|provision| provision.end_ms() <= now_ms()) => {
             parts::mark(Tone::Plain, look.say("Expired", "已到期"))
         }
         None => parts::mark(Tone::Good, look.say("in force", "生效中")),
@@ -132,7 +132,7 @@ async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
 
 /// Whether all terms of a consent have ended. It still counts until it is withdrawn (CON-1).
 fn is_over(given: &Given) -> bool {
-    given.consent.provisions.iter().all(|provision| provision.until_ms <= now_ms())
+    given.consent.provisions.iter().all(|provision| provision.end_ms() <= now_ms())
 }
 
 /// The time of this machine, in milliseconds since 1970.
@@ -244,7 +244,9 @@ async fn narrow(
             let wrong = look.say("You have not changed anything.", "您没有作任何更改。");
             return page(&visit, &handle, number, Some(wrong)).await;
         }
-        Some(new) if is_narrower(&new, &old) => Provisions::new(new).ok(),
+        Some(new) if is_narrower(&new, &old) => {
+            Provisions::new(new.into_iter().map(|it| it.for_signing(now_ms)).collect()).ok()
+        }
         _ => None,
     };
     let Some(provisions) = provisions else {

@@ -6,6 +6,7 @@ use medveil_ledger::{
     Digest, Text,
     action::ConsentGrant,
     role::Role,
+    state::consent::MAX_TERM_MS,
     vocabulary::{
         Commerce, DataClass, DataClasses, Effect, Provision, Provisions, Purpose, Purposes,
         Recipients,
@@ -41,7 +42,8 @@ struct Template {
     classes: &'static [DataClass],
     /// Whether the recipient is one hospital, instead of anyone or a role.
     one_hospital: bool,
-    days: u32,
+    /// The suggested duration. An objection has none.
+    days: Option<u32>,
 }
 
 const TEMPLATES: [Template; 5] = [
@@ -63,7 +65,7 @@ const TEMPLATES: [Template; 5] = [
         ],
         classes: DataClass::ALL,
         one_hospital: false,
-        days: 730,
+        days: Some(730),
     },
     Template {
         name: "disease",
@@ -79,7 +81,7 @@ const TEMPLATES: [Template; 5] = [
         purposes: &[Purpose::DiseaseResearch, Purpose::ClinicalTrial, Purpose::DrugDevelopment],
         classes: DataClass::ALL,
         one_hospital: false,
-        days: 730,
+        days: Some(730),
     },
     Template {
         name: "doctor",
@@ -95,7 +97,7 @@ const TEMPLATES: [Template; 5] = [
         purposes: &[Purpose::Referral, Purpose::TeleConsultation, Purpose::EmergencyCare],
         classes: DataClass::ALL,
         one_hospital: true,
-        days: 30,
+        days: Some(30),
     },
     Template {
         name: "genes",
@@ -110,7 +112,7 @@ const TEMPLATES: [Template; 5] = [
         purposes: &[Purpose::NoRestriction],
         classes: &[DataClass::Genomics],
         one_hospital: false,
-        days: 3650,
+        days: None,
     },
     Template {
         name: "objection",
@@ -124,7 +126,7 @@ const TEMPLATES: [Template; 5] = [
         purposes: &[Purpose::GeneralResearch],
         classes: DataClass::ALL,
         one_hospital: false,
-        days: 3650,
+        days: None,
     },
 ];
 
@@ -150,8 +152,8 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                         template.classes.iter().map(|it| {
                             (it.name(), phrases::class(look, *it), !phrases::is_sensitive(*it))
                         })))
+                        (term(look, "days", template.days))
                     }
-                    (term(look, "days", Some(template.days)))
                     button { (look.say("Continue", "继续")) }
                 }
             }
@@ -330,7 +332,10 @@ fn provision(form: &Form, now_ms: u64) -> Option<Provision> {
         },
         study: None,
         from_ms: now_ms,
-        until_ms: until(form.get("days"), now_ms)?,
+        until_ms: match template.effect {
+            Effect::Permit => until(form.get("days"), now_ms)?,
+            Effect::Deny => now_ms + MAX_TERM_MS,
+        },
     })
 }
 
@@ -385,7 +390,7 @@ mod tests {
             &class=conditions&class=genomics",
         )
         .unwrap();
-        let both = [permit, given("template=genes&days=3650").unwrap()];
+        let both = [permit, given("template=genes").unwrap()];
         let diagnoses = DataClasses::new([DataClass::Conditions]).unwrap();
         let genes = DataClasses::new([DataClass::Conditions, DataClass::Genomics]).unwrap();
         assert!(cover(&both, &study(&diagnoses)));
@@ -394,7 +399,7 @@ mod tests {
 
     #[test]
     fn an_objection_denies_studies_and_no_treatment() {
-        let objection = given("template=objection&days=3650").unwrap();
+        let objection = given("template=objection").unwrap();
         let diagnoses = DataClasses::new([DataClass::Conditions]).unwrap();
         assert!(objection.denies(&study(&diagnoses)));
         let care = Use { purposes: &[Purpose::Referral], ..study(&diagnoses) };

@@ -88,7 +88,7 @@ pub struct RecordArgs {
     /// Commercial uses: excluded, included or only
     #[arg(long, value_name = "WHICH")]
     commerce: Option<String>,
-    /// The last valid day [default: ten years for a consent]
+    /// The last valid day of a consent; a refusal has none [default: after ten years]
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
     #[command(flatten)]
