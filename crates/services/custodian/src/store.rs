@@ -215,6 +215,7 @@ impl Store {
         db.execute_batch(PAYROLL_TABLES)?;
         db.execute_batch(crate::care::TABLES)?;
         db.execute_batch(crate::exports::TABLES)?;
+        db.execute_batch(crate::linkage::TABLE)?;
         db.execute_batch(crate::losses::TABLE)?;
         db.execute_batch(membership::TABLE)?;
         db.execute_batch(crate::persons::TABLES)?;
@@ -235,6 +236,13 @@ impl Store {
         let unclean = !truncate_log(&db)?;
         db.busy_handler(Some(wait_for_lock))?;
         Ok(Store { db, unclean })
+    }
+
+    /// Opens the file for a reader beside the running custodian.
+    pub(crate) fn read_only(path: &Path) -> Result<Self, StoreError> {
+        let db = Connection::open_with_flags(path, rusqlite::OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+        db.set_prepared_statement_cache_capacity(64);
+        Ok(Store { db, unclean: false })
     }
 
     /// Writes very many items in short transactions, between which other connections can write.

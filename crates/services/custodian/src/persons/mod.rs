@@ -10,6 +10,7 @@
 //! whatever reads consents agrees. The index spans all datasets. It remembers numbers that have
 //! left them, because a project may still deliver an older version.
 
+mod card;
 mod declaration;
 mod demographics;
 mod index;

@@ -68,6 +68,8 @@ pub(crate) struct Review {
     has_failed: bool,
     /// Whether it serves a preview, and so stores and posts nothing.
     is_read_only: bool,
+    /// Grows whenever the holds or the persons of refusals may have changed.
+    pub(crate) revision: u64,
 }
 
 /// Everything, apart from the register, whose change requires matching the ids again.
@@ -156,6 +158,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(crate) fn review_refusals(&mut self) -> Result<(), CustodianError> {
         self.store.compare_anchors(&self.ledger, self.ledger.organisation())?;
         let reviewed = self.try_review();
+        self.review.revision += u64::from(self.review.has_failed != reviewed.is_err());
         self.review.has_failed = reviewed.is_err();
         match reviewed {
             Err(RegisterError::Custodian(error)) => return Err(error),
@@ -315,6 +318,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.review.comparison = is_indexed.then(|| (inputs.index.clone(), comparison));
             self.review.has_gaps |= !is_indexed;
             self.review.matched = Some(inputs);
+            self.review.revision += 1;
         }
         database.map_or(Ok(()), |database| self.record_amendments(&database))
     }
@@ -369,7 +373,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let batch = database.last_batch(posted)?.map_or(0, |last| last.batch);
         if batch < self.review.batch {
             // The register was restored from a backup.
-            self.review = Review { is_read_only: self.review.is_read_only, ..Review::default() };
+            let Review { is_read_only, revision, .. } = self.review;
+            self.review = Review { is_read_only, revision, ..Review::default() };
             self.update_index(Some(database))?;
         }
         if batch == self.review.batch {
@@ -425,6 +430,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         self.review.batch = batch;
+        self.review.revision += 1;
         Ok(())
     }
 
@@ -472,11 +478,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     fn signed_refusals<'a>(&self, ties: &'a [Tie]) -> Result<Vec<SignedRefusal<'a>>, LedgerError> {
-        let Tip { height, time_ms } = self.ledger.tip()?;
+        let height = self.ledger.tip()?.height;
         let ledger = prefetch(&self.ledger, ties.iter().map(|tie| tie.handle))?;
         let mut found = Vec::new();
         for tie in ties {
-            let denies = has_denial(&ledger, tie.handle, height, time_ms)?;
+            let denies = has_denial(&ledger, tie.handle, height)?;
             let mut refusals =
                 if denies { Vec::new() } else { revoked(&ledger, tie.handle, height)? };
             refusals.iter_mut().for_each(|refusal| refusal.study = None);
@@ -495,10 +501,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         unresolved: &mut Unresolved,
     ) -> Result<(), RegisterError> {
         let (now_ms, batch) = (self.ledger.tip()?.time_ms, self.review.batch);
-        let splits = Splits::read(&self.store)?;
+        let splits = Splits::read(&self.store, refusers)?;
         self.review.amendments.retract_split((database, batch), &splits)?;
         for typed in &self.review.refusers {
-            let Refuser { person, is_found } = &refusers[typed];
+            let Refuser { person, is_found, .. } = &refusers[typed];
             let others = || person.numbers.iter().filter(|id| *id != typed);
             let ids = others().chain([typed]).map(String::as_str);
             let unsearchable = comparison.unsearchable(&self.store, ids)?;
@@ -515,7 +521,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let refusals = all.iter().filter(|decision| decision.kind.effect() == Effect::Deny);
             for refusal in refusals.filter(|refusal| refusal.is_in_force(&all, now_ms)) {
                 let provision = &refusal.provision;
-                if !is_found {
+                // One from another hospital has its exact id, though the patient may have left.
+                if !is_found && refusal.form != super::linked::FORM {
                     unresolved.unknown.entry(typed.clone()).or_default().push(provision.clone());
                 }
                 let copy = copies.iter().find(|copy| copy.decision == *refusal);
@@ -549,7 +556,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     ) -> Result<(), CustodianError> {
         let (has_register, mut aliases) = (self.posted_register()?.is_some(), Vec::new());
         for SignedRefusal { tie, id, refusals } in signed {
-            let Refuser { person, is_found } = &refusers[id];
+            let Refuser { person, is_found, .. } = &refusers[id];
             if !is_found && (has_register || refusals.is_empty()) {
                 unresolved.unknown.insert(id.clone(), Vec::new());
             }
@@ -617,7 +624,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         });
         for hold in &of_rows {
             let patients = match hold.patient.as_ref().map(|typed| &refusers[typed]) {
-                Some(Refuser { person, is_found: true }) => &person.numbers | &person.possible,
+                Some(Refuser { person, is_found: true, .. }) => &person.numbers | &person.possible,
                 _ => BTreeSet::new(),
             };
             reaches.push(Reach::new(patients, Vec::new()));
@@ -643,7 +650,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// Stores and posts a batch of the custodian's own. Returns whether the ledger has it.
-    fn post_batch(
+    pub(super) fn post_batch(
         &self,
         fill: impl FnOnce(&mut Batch<'_>) -> Result<(), RegisterError>,
     ) -> Result<bool, RegisterError> {

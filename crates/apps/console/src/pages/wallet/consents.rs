@@ -20,8 +20,8 @@ use medveil_ledger::state::consent::ConsentEffect;
 use super::{
     Given, Patient,
     grants::{self, checkboxes},
-    overruled,
     phrases::{self, Names, capital, sentence},
+    standing::Standings,
     uses::number,
 };
 use crate::{
@@ -40,7 +40,12 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// The consents in force, each with what the patient can do about it.
-pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
+pub(super) fn section(
+    look: &Look,
+    patient: &Patient,
+    names: &Names,
+    standings: &Standings<'_>,
+) -> Markup {
     let (open, withdrawn): (Vec<_>, Vec<_>) =
         patient.consents.iter().partition(|given| given.consent.withdrawn.is_none());
     html! {
@@ -61,8 +66,7 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                     @if is_over(given) { (parts::mark(Tone::Plain, look.say("Expired", "已到期"))) }
                 }
                 (sentences(look, names, &given.consent.provisions))
-                (overruled::note(look, patient, &given.consent.provisions, now_ms()))
-                (super::recorded::overruling_note(look, patient, given))
+                (standings.consent_note(given.consent.number))
                 form .choices method="post" action={ (patient.path()) "/withdraw" } {
                     input type="hidden" name="consent" value=(given.id);
                     button .danger { (look.say("Withdraw", "撤回")) }
@@ -105,7 +109,7 @@ async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     };
     let state = match consent.withdrawn {
         Some(_) => parts::mark(Tone::Bad, look.say("withdrawn", "已撤回")),
-        None if consent.provisions.iter().all(|provision| provision.until_ms <= now_ms()) => {
+        None if consent.provisions.iter().all(|provision| provision.end_ms() <= now_ms()) => {
             parts::mark(Tone::Plain, look.say("Expired", "已到期"))
         }
         None => parts::mark(Tone::Good, look.say("in force", "生效中")),
@@ -132,7 +136,7 @@ async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
 
 /// Whether all terms of a consent have ended. It still counts until it is withdrawn (CON-1).
 fn is_over(given: &Given) -> bool {
-    given.consent.provisions.iter().all(|provision| provision.until_ms <= now_ms())
+    given.consent.provisions.iter().all(|provision| provision.end_ms() <= now_ms())
 }
 
 /// The time of this machine, in milliseconds since 1970.
@@ -244,7 +248,9 @@ async fn narrow(
             let wrong = look.say("You have not changed anything.", "您没有作任何更改。");
             return page(&visit, &handle, number, Some(wrong)).await;
         }
-        Some(new) if is_narrower(&new, &old) => Provisions::new(new).ok(),
+        Some(new) if is_narrower(&new, &old) => {
+            Provisions::new(new.into_iter().map(|it| it.for_signing(now_ms)).collect()).ok()
+        }
         _ => None,
     };
     let Some(provisions) = provisions else {
