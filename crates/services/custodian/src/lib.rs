@@ -56,11 +56,12 @@
 //! | `amendments` | what the check of a whole dataset adds to those models for one release |
 //! | `layout`, `records` | the schema of a version; the records of a file of any format |
 //! | [`patients`] | the handles of patients on the ledger |
-//! | `persons` | the issuers of record numbers, and the numbers that belong to one person |
+//! | `persons` | the stored patient index, and the issuers of record numbers |
 //! | `grant`, `release`, `progress` | a granted request; the steps of its release; the steps done |
 //! | `project` | when a delivery is due, what it changes and keeps removed; repeated requests |
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | [`register`] | consents and objections that the hospital has recorded |
+//! | [`choices`] | a person's numbers, accounts and decisions, for the pages |
 //! | [`front_desk`] | one patient's forms, invitation and releases |
 //! | `care` | referral codes, and a doctor's view of one patient's current records |
 //! | [`classes`] | the columns and records that a grant covers |
@@ -94,6 +95,7 @@ pub mod care;
 mod case;
 mod challenge_answer;
 mod changes;
+pub mod choices;
 pub mod classes;
 mod cohort;
 pub mod common_model;
@@ -176,6 +178,7 @@ pub use custodian::{Custodian, Turn, openings_file, reason_digest};
 pub use error::CustodianError;
 pub use interrupt::{Interrupt, Interrupted, Never, Point};
 pub use ledger::{Done, Ledger, LedgerError, Reader, Tip};
+pub use linkage::{StudyWithdrawal, study_withdrawals};
 pub use plan_store::PlanStore;
 pub use reason::Reason;
 pub use recovery::Unrecovered;

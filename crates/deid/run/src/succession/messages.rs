@@ -104,47 +104,40 @@ pub(super) fn new_categories(columns: &[String]) -> Option<Message> {
     (!columns.is_empty()).then_some(warning)
 }
 
-pub(super) fn exported_withdrawals(patients: usize) -> Message {
+pub(super) fn unstated_exports(absent: u64) -> Message {
     message!(
-        "study.withdrawn",
-        "the export has patients who have withdrawn, now or earlier ({patients}); leave them out, \
-         or list those who consent again as `+NUMBER` among the withdrawals",
-        "导出数据中有 {patients} 名患者已撤回同意（含此前登记的）；请将其排除；\
-         重新同意的患者，请在撤回清单中写作 `+编号`"
+        "study.exports",
+        "the export has some earlier patients, and lacks others ({absent}); if these have left the \
+         study, state `--exports complete`, and the recipient must delete them; if exports have \
+         only new records, state `--exports increments`",
+        "本次导出含有部分此前的患者，但缺少其中 {absent} 名；若他们已退出研究，\
+         请声明 `--exports complete`，接收方须删除其数据；若每次只导出新记录，\
+         请声明 `--exports increments`"
     )
 }
 
 pub(super) fn unfollowed_withdrawals() -> Message {
-    message!(
-        "study.withdrawn",
-        "withdrawals cannot be passed on, because this study has no list of its patients; deliver \
-         all the others, and have the recipient replace the earlier deliveries",
-        "本研究没有患者名册，无法传达撤回；请交付其余全部患者，并让接收方整体替换此前的交付"
-    )
-}
-
-pub(super) fn unknown_withdrawals(lines: usize) -> Message {
     phrase!(
-        "some withdrawals name nobody whom the recipient holds ({lines}); check their numbers",
-        "撤回清单中有 {lines} 条与接收方持有的患者均不对应；请核对编号"
+        "this study has no list of its patients, so the deletion list lacks those who have \
+         withdrawn; deliver all the others, and have the recipient replace the earlier deliveries",
+        "本研究没有患者名册，删除清单中不含已撤回的患者；\
+         请交付其余全部患者，并让接收方整体替换此前的交付"
     )
 }
 
 /// For an export that is not known to be complete. It lacks `forgotten` patients who were waiting.
 pub(super) fn of_increment(
     counts: DeliveryCounts,
-    is_stated: bool,
+    advice: Option<Message>,
     forgotten: usize,
 ) -> impl Iterator<Item = Message> {
     let DeliveryCounts { absent, waiting, .. } = counts;
-    let unstated = phrase!(
-        "the export lacks earlier patients ({absent}), and the recipient keeps them; if they have \
-         left the study, run again with `--exports complete`; if it has only new records under \
-         unchanged patient numbers, state `--exports increments`",
-        "此前的患者中有 {absent} 名不在本次导出中，接收方将继续保留其数据；若他们已退出研究，\
-         请加上 `--exports complete` 重新运行；若只导出了新记录且患者编号未变，\
-         请声明 `--exports increments`"
-    );
+    let unstated = advice.filter(|_| absent > 0).map(|advice| {
+        phrase!(
+            "the export lacks earlier patients ({absent}), and the recipient keeps them; {advice}",
+            "此前的患者中有 {absent} 名不在本次导出中，接收方将继续保留其数据；{advice}"
+        )
+    });
     let unsent = phrase!(
         "the records of waiting patients are not stored; let the next export cover this period too",
         "暂缓患者的记录不会被保存；下次导出时请一并包含本期数据"
@@ -154,12 +147,25 @@ pub(super) fn of_increment(
          their records are exported again",
         "上次暂缓的患者中有 {forgotten} 名不在本次导出中；须重新导出其记录，才能交付"
     );
-    let all = [
-        (absent > 0 && !is_stated, unstated),
-        (absent > 0 && waiting > 0, unsent),
-        (forgotten > 0, lost),
-    ];
-    all.into_iter().filter_map(|(applies, message)| applies.then_some(message))
+    let all = [(absent > 0 && waiting > 0, unsent), (forgotten > 0, lost)];
+    let others = all.into_iter().filter_map(|(applies, message)| applies.then_some(message));
+    unstated.into_iter().chain(others)
+}
+
+/// The advice for an export that may or may not be an increment.
+pub(super) fn how_to_state(is_trial: bool) -> Message {
+    match is_trial {
+        true => phrase!(
+            "if they have left the study, state that each export holds all of its patients",
+            "若他们已退出研究，请声明每次导出的是本研究的全部患者"
+        ),
+        false => phrase!(
+            "if they have left the study, run again with `--exports complete`; if it has only new \
+             records under unchanged patient numbers, state `--exports increments`",
+            "若他们已退出研究，请加上 `--exports complete` 重新运行；\
+             若只导出了新记录且患者编号未变，请声明 `--exports increments`"
+        ),
+    }
 }
 
 /// Tells the recipient how a later delivery relates to the earlier ones.

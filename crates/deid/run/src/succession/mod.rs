@@ -291,6 +291,9 @@ impl Succession {
         }
         let (is_frozen, labels) = (self.is_frozen(), self.labels());
         self.complete_roll();
+        if request.study.delivery_terms().register().learn_pseudonyms(self.roll.pseudonyms()) {
+            return Err(DatasetError::Returned);
+        }
         let labelling = self.labelling.take().unwrap_or_else(|| Labelling {
             labels: self.before.labels.clone(),
             ..Labelling::default()
@@ -460,6 +463,11 @@ pub(crate) fn recodes(plan: &Plan) -> bool {
 
 pub(crate) fn is_named(request: &Request<'_>) -> bool {
     request.study.id() != request.plan.head.name
+}
+
+/// Whether the run only prepares a delivery, as the desk's runs do. Its warnings name no commands.
+pub(crate) fn is_trial(request: &Request<'_>) -> bool {
+    request.study.record_place().is_some_and(|place| place.trial.is_some())
 }
 
 /// The driver and every task of a cluster hold all labels, so a larger study does not freeze them.

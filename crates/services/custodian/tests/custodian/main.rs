@@ -8,6 +8,7 @@
     reason = "these are tests"
 )]
 
+mod accepted_loss;
 mod anchors;
 mod association;
 mod audits;
@@ -26,12 +27,15 @@ mod exports;
 mod fhir_server;
 mod figures;
 mod formats;
+mod front_desk;
 mod holders;
 mod images;
 mod joint;
+mod lasting_refusals;
 mod latest_refusal;
 mod leak_formats;
 mod linkage;
+mod linked_withdrawals;
 mod messages;
 mod models;
 mod needs;

@@ -6,17 +6,20 @@ use medveil_ledger::{
     Digest, Text,
     action::ConsentGrant,
     role::Role,
+    state::consent::MAX_TERM_MS,
     vocabulary::{
         Commerce, DataClass, DataClasses, Effect, Provision, Provisions, Purpose, Purposes,
         Recipients,
     },
 };
+use medveil_protocol::choices::Force;
 
 use super::{
     Patient, back,
     consents::sentences,
-    overruled,
     phrases::{self, Names, sentence},
+    referrals,
+    standing::Standings,
 };
 use crate::{
     Console,
@@ -41,7 +44,8 @@ struct Template {
     classes: &'static [DataClass],
     /// Whether the recipient is one hospital, instead of anyone or a role.
     one_hospital: bool,
-    days: u32,
+    /// The suggested duration. An objection has none.
+    days: Option<u32>,
 }
 
 const TEMPLATES: [Template; 5] = [
@@ -63,7 +67,7 @@ const TEMPLATES: [Template; 5] = [
         ],
         classes: DataClass::ALL,
         one_hospital: false,
-        days: 730,
+        days: Some(730),
     },
     Template {
         name: "disease",
@@ -79,7 +83,7 @@ const TEMPLATES: [Template; 5] = [
         purposes: &[Purpose::DiseaseResearch, Purpose::ClinicalTrial, Purpose::DrugDevelopment],
         classes: DataClass::ALL,
         one_hospital: false,
-        days: 730,
+        days: Some(730),
     },
     Template {
         name: "doctor",
@@ -87,15 +91,16 @@ const TEMPLATES: [Template; 5] = [
             en: "Share with doctors at another hospital", zh: "同意其他医院的医生调阅"
         },
         about: Text {
-            en: "Doctors at the hospital I choose may see my records, only to treat me. I get a \
-                 code to show them.",
-            zh: "所选医院的医生可调阅我的病历，仅限诊疗使用。签署后将获得向医生出示的转诊码。",
+            en: "Doctors at the hospital I choose may see my records, only to treat me. For a \
+                 referral or a remote consultation, I get a code to show them.",
+            zh: "所选医院的医生可调阅我的病历，仅限诊疗使用。转诊或远程会诊时，\
+                 需向医生出示签署后获得的转诊码。",
         },
         effect: Effect::Permit,
         purposes: &[Purpose::Referral, Purpose::TeleConsultation, Purpose::EmergencyCare],
         classes: DataClass::ALL,
         one_hospital: true,
-        days: 30,
+        days: Some(30),
     },
     Template {
         name: "genes",
@@ -110,7 +115,7 @@ const TEMPLATES: [Template; 5] = [
         purposes: &[Purpose::NoRestriction],
         classes: &[DataClass::Genomics],
         one_hospital: false,
-        days: 3650,
+        days: None,
     },
     Template {
         name: "objection",
@@ -124,7 +129,7 @@ const TEMPLATES: [Template; 5] = [
         purposes: &[Purpose::GeneralResearch],
         classes: DataClass::ALL,
         one_hospital: false,
-        days: 3650,
+        days: None,
     },
 ];
 
@@ -150,8 +155,8 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                         template.classes.iter().map(|it| {
                             (it.name(), phrases::class(look, *it), !phrases::is_sensitive(*it))
                         })))
+                        (term(look, "days", template.days))
                     }
-                    (term(look, "days", Some(template.days)))
                     button { (look.say("Continue", "继续")) }
                 }
             }
@@ -254,21 +259,23 @@ pub(super) async fn sign(
     patient: Patient,
     provision: Provision,
 ) -> Result<Response, Fault> {
-    let now_ms = provision.from_ms;
     let names = Names::of(&visit).await?;
     let look = &*visit;
-    let destination = super::referrals::destination(&provision);
+    let after = patient.after(None, Some(&provision));
+    let standings = Standings::new(look, &names, &after, Some(patient.path()));
+    let standing = standings.of_consent(patient.next_number());
+    let code = match standing.map(|standing| standing.force) {
+        Some(Force::Whole | Force::Part) => referrals::promise(&visit, &patient, &provision).await,
+        _ => html! {},
+    };
     let action = action(&visit, &patient, &names, provision)?;
     let provisions = &action.provisions;
     let asked = Asked {
         title: look.say("Confirm your choice", "确认您的选择"),
         words: html! {
             (sentences(look, &names, provisions))
-            (overruled::note(look, &patient, provisions, now_ms))
-            @if let Some(to) = destination {
-                p { (crate::pages::care::slip::identity_note(look, to.1)) }
-                (signing::continue_at(&(super::referrals::path(&patient, to) + "&signed=")))
-            }
+            (standings.consent_note(patient.next_number()))
+            (code)
             @if provisions[0].effect == Effect::Deny { (super::opt_out::limits(look)) }
             p { (look.say(
                 "You can change your mind at any time, without giving a reason.",
@@ -330,7 +337,10 @@ fn provision(form: &Form, now_ms: u64) -> Option<Provision> {
         },
         study: None,
         from_ms: now_ms,
-        until_ms: until(form.get("days"), now_ms)?,
+        until_ms: match template.effect {
+            Effect::Permit => until(form.get("days"), now_ms)?,
+            Effect::Deny => now_ms + MAX_TERM_MS,
+        },
     })
 }
 
@@ -385,7 +395,7 @@ mod tests {
             &class=conditions&class=genomics",
         )
         .unwrap();
-        let both = [permit, given("template=genes&days=3650").unwrap()];
+        let both = [permit, given("template=genes").unwrap()];
         let diagnoses = DataClasses::new([DataClass::Conditions]).unwrap();
         let genes = DataClasses::new([DataClass::Conditions, DataClass::Genomics]).unwrap();
         assert!(cover(&both, &study(&diagnoses)));
@@ -394,7 +404,7 @@ mod tests {
 
     #[test]
     fn an_objection_denies_studies_and_no_treatment() {
-        let objection = given("template=objection&days=3650").unwrap();
+        let objection = given("template=objection").unwrap();
         let diagnoses = DataClasses::new([DataClass::Conditions]).unwrap();
         assert!(objection.denies(&study(&diagnoses)));
         let care = Use { purposes: &[Purpose::Referral], ..study(&diagnoses) };

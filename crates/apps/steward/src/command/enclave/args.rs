@@ -94,8 +94,11 @@ pub enum EnclaveCommand {
     Withdraw {
         #[command(flatten)]
         study: StudyFolder,
-        /// A file with one patient number per line
+        /// A file with one patient per line, under any of their numbers
         list: PathBuf,
+        /// Print as CSV whom each withdrawal has found. It names patients, so it must stay here
+        #[arg(long)]
+        show: bool,
     },
     /// End the study: delete its data for good, and write a certificate
     Destroy {

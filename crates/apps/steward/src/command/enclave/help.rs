@@ -78,7 +78,8 @@ pub(crate) const TEXTS: &[Texts] = &[
         "enclave withdraw",
         &[
             ("about", "删除撤回同意者的记录，并中止尚未放行的结果"),
-            ("list", "每行一个患者编号的文件"),
+            ("list", "每行一名患者的文件，可用其任一编号"),
+            ("show", "以 CSV 输出撤回清单每一行对应的患者；含患者信息，不得外传"),
         ],
     ),
     ("enclave destroy", &[("about", "结束研究：永久删除其数据，并出具销毁证明"), OUT]),

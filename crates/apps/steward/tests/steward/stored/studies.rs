@@ -89,12 +89,12 @@ fn a_patient_who_withdrew_from_a_stored_study_stays_out() {
     assert_eq!(listed, home.text("withdrawal/deletions.csv"));
 
     // December's export still has the patient.
-    let said = study.deliver("december");
-    assert!(said.code != Some(0) && said.stderr.contains("withdraw"), "{}", said.all());
-    assert!(!home.path("withdrawal/next").exists());
+    let (said, withdrawn) = (study.deliver("december"), listed.lines().nth(1).unwrap());
+    assert!(said.code == Some(0) && said.stderr.contains("in force: 1"), "{}", said.all());
+    assert!(!study.delivery("next").patients().contains(withdrawn));
+    std::fs::remove_dir_all(home.path("withdrawal/next")).unwrap();
 
     study.assert_goes_on();
-    let withdrawn = listed.lines().nth(1).unwrap();
     assert!(!study.delivery("next").patients().contains(withdrawn));
 }
 
@@ -114,6 +114,10 @@ fn only_a_study_of_version_5_takes_its_exports_for_complete() {
     let home = stored("f0dc6228");
     for (name, missing) in [("tables-research-cohort@5", 1), ("tables-research-cohort@6", 0)] {
         let study = Study { home: &home, name };
+        if missing == 0 {
+            let asked = Said::from(study.deid_with("february", "").output().unwrap());
+            assert!(asked.stderr.contains("state `--exports complete`"), "{}", asked.all());
+        }
         study.deliver_february();
         let list = study.ok("deliveries --key key --study heart --deletions 2").stdout;
         let listed = Vec::from_iter(list.lines().skip(1));
@@ -224,12 +228,19 @@ impl Study<'_> {
         files
     }
 
-    /// The steward's usual command, from an export into the folder `next`.
+    /// February lacks a patient, so the steward states what the earlier programs assumed.
     fn deid(&self, export: &str) -> Command {
+        let is_stated = self.name.ends_with("@5") || self.name == "withdrawal";
+        let exports = if is_stated { "" } else { "--exports increments" };
+        self.deid_with(export, exports)
+    }
+
+    /// The steward's usual command, from an export into the folder `next`.
+    fn deid_with(&self, export: &str, exports: &str) -> Command {
         let options = self.home.text(&self.file("options"));
         let has_record = self.home.path(&self.file("key.studies")).exists();
         let earlier = if has_record { "" } else { "--earlier first" };
-        let study = "--key key --study heart";
+        let study = format!("--key key --study heart {exports}");
         self.command(&format!("deid exports/{export} --out next {study} {earlier} {options}"))
     }
 
