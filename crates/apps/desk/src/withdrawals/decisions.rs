@@ -135,9 +135,9 @@ fn line_for(patient: &Patient) -> Option<String> {
 fn advice(look: &Look, status: Status) -> &'static str {
     match status {
         Status::Ambiguous => look.say(
-            "Give each patient a line with only their number. Or choose those who have withdrawn, \
-             and then dismiss this line.",
-            "请每行只写一名患者的编号；也可以先选出已撤回的患者，再忽略此行。",
+            "Check that name and number agree, and give each patient a line with only their \
+             number. Or choose those who have withdrawn, and then dismiss this line.",
+            "请核对姓名与编号是否相符，每行只写一名患者的编号；也可以先选出已撤回的患者，再忽略此行。",
         ),
         Status::Duplicate => look.say(
             "Another record shares a number with this patient. If it is the same person's, it is \

@@ -85,6 +85,16 @@ impl Withdrawals {
             [Status::Unmatched, Status::Ambiguous, Status::Duplicate, Status::NotWithdrawn];
         let causes = causes.into_iter().filter_map(|status| self.explain(status));
         let causes = causes.reduce(|all, next| phrase!("{all}; {next}", "{all}；{next}"))?;
+        let is_earlier = |line: &Line| line.status.holds() && line.position.is_none();
+        let causes = match self.lines.iter().any(is_earlier) {
+            true => phrase!(
+                "{causes}; a corrected list replaces such an earlier line only for the same export, \
+                 and otherwise `dismiss:` with its text ends it",
+                "{causes}；更正后的清单只有用于同一批导出数据时才会取代此前的行，\
+                 否则须写 `忽略：` 加上该行原文"
+            ),
+            false => causes,
+        };
         Some(message!(
             "study.withdrawn",
             "the list of withdrawals holds the release; {causes}",
@@ -178,14 +188,18 @@ impl Status {
                 "仍为撤回状态，因为清单中另有一行撤回了该患者"
             ),
             Self::Unmatched => phrase!(
-                "no patient has this number, so correct it, or write `dismiss:` before it if it is \
-                 nobody's so far",
-                "没有患者使用此编号，请更正；若确实尚无此人，请在行首加上 `忽略：`"
+                "no patient has this number, so correct it or give their patient id, remove the \
+                 line if it is no withdrawal, or write `dismiss:` before it if they are no patient \
+                 yet",
+                "没有患者使用此编号，请更正或改用患者编号；若并非撤回，请删去该行；\
+                 若此人还不是患者，请在行首加上 `忽略：`"
             ),
             Self::Ambiguous => phrase!(
-                "it does not name exactly one patient, so give each a line with only their number, \
-                 or with its column as in `mrn: 1007`",
-                "无法确定唯一的患者，请每行只写一个编号，或注明所在列，如 `病案号: 1007`"
+                "it does not name exactly one patient, or its name and number disagree, so check it \
+                 and give each patient a line with only their number, or with its column as in \
+                 `mrn: 1007`",
+                "无法确定唯一的患者，或姓名与编号不符，请核对后每行只写一个编号，\
+                 或注明所在列，如 `病案号: 1007`"
             ),
             Self::Duplicate => phrase!(
                 "another record shares a number with this patient, so add that record's number to \

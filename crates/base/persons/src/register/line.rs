@@ -135,25 +135,50 @@ impl Line {
     }
 }
 
-/// The lines of a list that are neither blank nor the headers of the export's own columns.
+/// The lines of a list, without blank ones, headers and row numbers.
 pub(super) fn read_list(list: &[String], numbers: &Numbers) -> Vec<Line> {
     let (mut lines, mut heading) = (Vec::new(), String::new());
     for (position, raw) in (1..).zip(list) {
         // Nobody types such a line, and prefixes could nest in it without end.
         let raw = &raw[..raw.floor_char_boundary(MAX_LINE)];
-        let Some(line) = Line::parse(raw) else { continue };
-        let fields: Vec<&str> = line.text.split([',', ';', '\t']).collect();
-        let is_header = !line.text.contains(|c: char| c.is_ascii_digit())
-            && fields.iter().any(|field| numbers.find_source(field).is_some());
-        if is_header {
-            heading = if fields.len() == 1 { line.text } else { String::new() };
-        } else {
+        let Some(line) = Line::parse(without_row_number(raw, lines.len() + 1)) else { continue };
+        let fields = Vec::from_iter(raw.split(SEPARATORS).filter(|field| !field.trim().is_empty()));
+        let is_label = |field: &&str| numbers.find_source(field).is_some() || is_heading(field);
+        let has_digit = line.text.contains(|c: char| c.is_ascii_digit());
+        if has_digit || !fields.iter().all(is_label) {
             lines.push(Line { position: Some(position), heading: heading.clone(), ..line });
+        } else {
+            heading = if fields.len() == 1 { line.text } else { String::new() };
         }
     }
     lines
 }
 
+/// Drops a first field that counts the rows, if a long number follows. `1, 2` is two patients.
+fn without_row_number(raw: &str, row: usize) -> &str {
+    let is_long = |digits: &str| digits.len() >= 5;
+    let rest = raw.split_once(SEPARATORS).filter(|(first, _)| first.trim().parse() == Ok(row));
+    let rest = rest.map(|(_, rest)| rest);
+    rest.filter(|rest| rest.split(|c: char| !c.is_ascii_digit()).any(is_long)).unwrap_or(raw)
+}
+
+/// Whether a field has only the words of a header. One with a name in it may be a withdrawal.
+fn is_heading(field: &str) -> bool {
+    let field = cell::text(field).to_lowercase();
+    field.split(|c: char| !c.is_alphabetic()).all(|mut word| {
+        while let Some(rest) = CHINESE_HEADINGS.split(' ').find_map(|it| word.strip_prefix(it)) {
+            word = rest;
+        }
+        word.is_empty() || HEADINGS.split(' ').any(|heading| heading == word)
+    })
+}
+
+const SEPARATORS: [char; 3] = [',', ';', '\t'];
+const HEADINGS: &str = "id ids no number numbers mrn ssn nhs patient patients record hospital name \
+    first last date birth of dob reason note withdrawn withdrawal withdrawals list";
+/// A word comes before any that it begins with.
+const CHINESE_HEADINGS: &str = "患者 病人 身份证 证件 病案 病历 住院 门诊 就诊 医保 卡 编号 号码 号 序号 \
+    姓名 出生 日期 时间 原因 备注 撤回 同意 名单 清单";
 const DISMISSALS: [&str; 2] = ["dismiss:", "忽略:"];
 
 /// A line that reaches this length is not understood, and so holds the release.

@@ -13,7 +13,7 @@
 //! |---|---|
 //! | `numbers` | which patient has each number |
 //! | `duplicates` | whether records that share a number are one person's |
-//! | `line`, `reading` | a line of a list, and the numbers in its text |
+//! | `line`, `reading`, `names` | a line of a list, and the numbers and names in its text |
 //! | `search` | asks the export about the patients whom the lines may concern |
 //! | `settle` | decides whom each line names |
 //! | `finding` | tells the steward |
@@ -23,6 +23,7 @@ mod duplicates;
 mod exclusion;
 mod finding;
 mod line;
+mod names;
 mod numbers;
 mod reading;
 mod search;

@@ -99,6 +99,15 @@ impl Numbers {
         self.sorted >= MAX_ENTRIES
     }
 
+    /// Whether an export has shown each of these patients with a further number, if it has any.
+    pub fn knows_all(&self, mut patients: impl Iterator<Item = PatientKey>) -> bool {
+        let is_further =
+            |entry: &&Entry| matches!(entry.role, NumberRole::Further | NumberRole::Identity);
+        let known = self.entries.iter().filter(is_further).map(|entry| entry.patient);
+        let known: BTreeSet<PatientKey> = known.collect();
+        known.is_empty() || patients.all(|patient| known.contains(&patient))
+    }
+
     /// Sorts what was added, as lookups and storage require. Returns how many there are.
     pub fn sort(&mut self) -> usize {
         if self.sorted < self.entries.len() {

@@ -18,8 +18,12 @@ pub(super) struct Reading {
     pub(super) found: BTreeSet<(PatientKey, String)>,
     /// The numbers that name nobody.
     pub(super) unknown: Vec<String>,
-    /// Whether a part may be a patient's number, or something else.
-    pub(super) is_doubtful: bool,
+    /// The words that name no patient.
+    pub(super) prose: String,
+    /// Whether a sentence has a short number, which is as likely a bed, a count or a year.
+    pub(super) has_short_number: bool,
+    /// Whether the line was too long to be read whole.
+    pub(super) is_cut: bool,
 }
 
 /// `heading` names the column of the whole list. `is_column` recognises another before a colon.
@@ -28,7 +32,7 @@ pub(super) fn read(
     is_column: &dyn Fn(&str) -> bool,
     find: &mut Find<'_>,
 ) -> Reading {
-    let mut reading = Reading { is_doubtful: text.len() >= MAX_LINE - 4, ..Reading::default() };
+    let mut reading = Reading { is_cut: text.len() >= MAX_LINE - 4, ..Reading::default() };
     let text = without_list_mark(text);
     let labelled = text.split_once(':').filter(|(label, _)| is_column(label));
     let (column, text) = labelled.map_or((heading, text), |(label, rest)| (label, rest.trim()));
@@ -45,15 +49,19 @@ pub(super) fn read(
     let has_prose = words.iter().any(|word| !has_digit(word));
     let mut rest = &words[..];
     while let Some(word) = rest.first() {
+        if let Some(length) = date_in_words(rest) {
+            rest = &rest[length..];
+            continue;
+        }
         let (length, mut found) = longest_number(rest, column, find);
         rest = &rest[length..];
         if found.is_empty() && (!has_digit(word) || is_date(word)) {
+            reading.prose.extend([word, " "]);
             continue;
         }
-        // In a sentence, a short number is as likely a bed, a count or a year.
         let is_short = length == 1 && word.len() < SHORTEST_IN_PROSE && is_digits(word);
         if has_prose && is_short {
-            reading.is_doubtful = true;
+            reading.has_short_number = true;
         } else if found.is_empty() {
             reading.unknown.push((*word).to_owned());
         }
@@ -117,9 +125,33 @@ fn without_list_mark(text: &str) -> &str {
     rest.filter(|rest| is_count && has_digit(rest)).map_or(text, str::trim_start)
 }
 
+/// The number of words of the date with which these begin, as in `3 Jan 2027` or `2027年1月3日`.
+fn date_in_words(words: &[&str]) -> Option<usize> {
+    let is_day = |word: &str| {
+        let digits = word.trim_end_matches(|c: char| c.is_ascii_lowercase());
+        is_digits(digits) && digits.len() <= 2
+    };
+    let is_month = |word: &str| {
+        let word = word.to_lowercase();
+        word.len() >= 3 && MONTHS.split(' ').any(|month| month.starts_with(&word))
+    };
+    match words {
+        [year, "年", month, "月", day, ..] if is_year(year) && is_day(month) && is_day(day) => {
+            Some(5)
+        }
+        [one, other, year, ..] if is_year(year) => {
+            (is_day(one) && is_month(other) || is_month(one) && is_day(other)).then_some(3)
+        }
+        _ => None,
+    }
+}
+
+fn is_year(word: &str) -> bool {
+    word.len() == 4 && is_digits(word) && (word.starts_with("19") || word.starts_with("20"))
+}
+
 fn is_date(word: &str) -> bool {
     let parts: Vec<&str> = word.split(['-', '/', '.']).collect();
-    let is_year = |part: &str| part.len() == 4 && ["19", "20"].contains(&&part[..2]);
     let is_day = |part: &str| (1..=2).contains(&part.len());
     parts.iter().all(|part| is_digits(part))
         && matches!(parts[..], [first, middle, last]
@@ -134,7 +166,10 @@ fn is_digits(word: &str) -> bool {
     !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-const JOINERS: [char; 5] = ['-', '_', '.', '/', '@'];
+/// With `+`, a number that a spreadsheet has rounded to `9.9E+17` stays one word, and names nobody.
+const JOINERS: [char; 6] = ['-', '_', '.', '/', '@', '+'];
+const MONTHS: &str =
+    "january february march april may june july august september october november december";
 const MAX_GROUPS: usize = 5;
 const SHORTEST_IN_GROUPS: usize = 8;
 const SHORTEST_IN_PROSE: usize = 5;

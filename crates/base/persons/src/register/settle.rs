@@ -6,6 +6,7 @@ use super::duplicates::is_same_series;
 use super::exclusion::Exclusion;
 use super::finding::Patient;
 use super::line::{Intent, Line, Status};
+use super::names::{self, Naming};
 use super::numbers::{Entry, NumberRole, Numbers, tag};
 use super::reading::Reading;
 use super::search::{Candidates, Export, sharers};
@@ -31,6 +32,7 @@ enum Relation {
 struct Matcher<'a> {
     numbers: &'a Numbers,
     candidates: &'a Candidates,
+    names: BTreeMap<PatientKey, BTreeSet<&'a str>>,
 }
 
 impl Register {
@@ -47,7 +49,7 @@ impl Register {
             return Ok(());
         }
         let candidates = self.search(export)?;
-        let matcher = Matcher { numbers: &self.numbers, candidates: &candidates };
+        let matcher = Matcher::new(&self.numbers, &candidates);
         let mut lines = Vec::from_iter(self.withdrawals.lines.drain(..).zip(&candidates.readings));
         let before = Vec::from_iter(lines.iter().map(|(line, _)| line.patients.clone()));
         let is_new_consent = |line: &Line| {
@@ -61,6 +63,7 @@ impl Register {
         }
         let mut is_ended = vec![false; lines.len()];
         for at in (0..lines.len()).filter(|at| new_consents[*at]) {
+            choose_doubtful(&mut lines, at);
             take_back(&mut lines, at, &mut is_ended);
         }
 
@@ -111,6 +114,21 @@ impl Register {
     }
 }
 
+/// A consent whose number fits several patients means the one on whom a withdrawal is waiting.
+fn choose_doubtful(lines: &mut [(Line, &Reading)], at: usize) {
+    let (consent, reading) = &lines[at];
+    if consent.status != Status::Ambiguous || !reading.unknown.is_empty() {
+        return;
+    }
+    let withdrawals = lines.iter().filter(|(line, _)| line.status == Status::Withdrawn);
+    let waiting: Patients = withdrawals.flat_map(|(line, _)| &line.doubtful).copied().collect();
+    let meant = &(&consent.doubtful & &waiting) - &patients_of(lines, Intent::Withdrawal);
+    if meant.len() == 1 {
+        let consent = &mut lines[at].0;
+        (consent.status, consent.patients, consent.doubtful) = (Status::Consents, meant, [].into());
+    }
+}
+
 /// Applies the consent in line `at`, and marks the withdrawals that it ends.
 fn take_back(lines: &mut [(Line, &Reading)], at: usize, is_ended: &mut [bool]) {
     let consent = lines[at].0.clone();
@@ -154,11 +172,20 @@ impl Line {
     }
 }
 
-impl Matcher<'_> {
+impl<'a> Matcher<'a> {
+    fn new(numbers: &'a Numbers, candidates: &'a Candidates) -> Self {
+        let mut names = BTreeMap::<_, BTreeSet<_>>::new();
+        for record in &candidates.records {
+            names.entry(record.patient).or_default().insert(&*record.name);
+        }
+        Matcher { numbers, candidates, names }
+    }
+
     /// Sets the patients and the status of a line, as if it were the only one.
     fn find_person(&self, line: &mut Line, reading: &Reading) {
         let mut named: Patients = reading.found.iter().map(|(patient, _)| *patient).collect();
-        let is_clear = reading.unknown.is_empty() && !reading.is_doubtful;
+        let is_guess = line.patients.is_empty() && self.is_guess(line, reading, &named);
+        let is_clear = reading.unknown.is_empty() && !is_guess;
         if line.is_dismissed && line.spared.is_none() {
             let is_one = is_clear && self.person_of(&named).is_some();
             // A withdrawal that nobody has checked is not known to mean none of several people.
@@ -174,9 +201,8 @@ impl Matcher<'_> {
         };
         let is_settled_consent = line.intent == Intent::Consent
             && (line.status == Status::Consents || line.is_dismissed);
-        let Some(Records { certain, possible }) = person.filter(|_| !is_guess(line, reading))
-        else {
-            line.status = match (named.is_empty() || is_guess(line, reading), line.is_dismissed) {
+        let Some(Records { certain, possible }) = person.filter(|_| !is_guess) else {
+            line.status = match (named.is_empty() || is_guess, line.is_dismissed) {
                 _ if is_settled_consent && !line.is_dismissed => Status::Consents,
                 (true, true) => Status::Dismissed,
                 (true, false) if named.is_empty() => Status::Unmatched,
@@ -196,6 +222,18 @@ impl Matcher<'_> {
             Intent::Consent => (Status::Consents, Patients::new()),
         };
         line.patients = certain;
+    }
+
+    /// Whether the line's number may lead to these patients by chance.
+    fn is_guess(&self, line: &Line, reading: &Reading, named: &Patients) -> bool {
+        let names = named.iter().filter_map(|patient| self.names.get(patient)).flatten();
+        reading.is_cut
+            || match names::compare(&reading.prose, names.copied()) {
+                Naming::Own => false,
+                // A patient who comes later may be registered under another spelling.
+                Naming::Other if !line.is_dismissed => true,
+                _ => reading.has_short_number,
+            }
     }
 
     /// `None` unless these patients are all one person.
@@ -294,10 +332,4 @@ impl Matcher<'_> {
         exclusion.strangers = others.collect();
         exclusion
     }
-}
-
-/// Whether only a short number in a sentence leads to a patient. It does so by chance, if the
-/// study counts its patients from 1.
-fn is_guess(line: &Line, reading: &Reading) -> bool {
-    reading.is_doubtful && line.patients.is_empty()
 }

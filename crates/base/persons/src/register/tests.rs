@@ -103,6 +103,11 @@ fn a_line_finds_its_patient_however_it_is_typed() {
         "2. P001007",
         "(2) P001007 Alda Marrowby, 02/01/2027",
         "患者P001007已撤回",
+        "P001007 withdrew by phone on 3 Jan 2027",
+        "2027年1月3日 P001007",
+        "1,MARROWBY,9434765919",
+        "姓名\t病历号\nAlda\tP001007",
+        "Patient No.\nP001007",
         "52107",
         "'00052107",
         "52107.0",
@@ -122,6 +127,9 @@ fn a_line_without_exactly_one_person_holds_the_release() {
         ("9.43477E+09", "unmatched"),
         ("P001007 P001008", "ambiguous"),
         ("P001007, P00108", "ambiguous"),
+        ("P001008 Alda Marrowby", "ambiguous"),
+        ("黄飞虎 P001008", "ambiguous"),
+        ("患者王丽撤回", "unmatched"),
         ("+ P001007", "not-withdrawn"),
         ("+44 7700 900123", "unmatched"),
     ] {
@@ -148,6 +156,7 @@ fn a_count_in_a_sentence_takes_no_stranger_out() {
     assert_eq!(once(&rows, "dismiss: 3 patients withdrew:\n12"), ["dismissed withdrawn", "12"]);
     assert_eq!(once(&rows, "12 34"), ["ambiguous", ""]);
     assert_eq!(once(&rows, "3. 34"), ["withdrawn", "34"]);
+    assert_eq!(once(&["3,,,赵兰", "12,,,王丽"], "赵兰 3\n赵兰 12"), ["withdrawn ambiguous", "3"]);
 }
 
 #[test]
@@ -219,6 +228,7 @@ fn a_number_that_mother_and_baby_share_is_put_to_the_steward() {
     assert_eq!(once(&rows, "700001"), ["ambiguous", ""]);
     assert_eq!(once(&rows, "M\nB"), ["withdrawn withdrawn", "M B"]);
 
+    assert_eq!(once(&rows, "M\n+700001"), ["withdrawn consents", "M"]);
     let register = &mut Register::default();
     assert_eq!(run(register, &rows, "M\n+B", 1), ["withdrawn consents", "M"]);
     assert_eq!(run(register, &rows, "", 2), ["withdrawn consents", "M"]);

@@ -97,6 +97,10 @@ impl<'a> RunExport<'a> {
         Ok(())
     }
 
+    pub(super) fn delivered_patients(&self) -> impl Iterator<Item = PatientKey> {
+        self.delivered.patients()
+    }
+
     pub(super) fn delivered_pseudonyms(&self) -> impl Iterator<Item = (PatientKey, &str)> {
         self.delivered.pseudonyms()
     }

@@ -17,7 +17,7 @@ use crate::residual;
 use crate::source::{Source, Sources};
 use crate::succession::stop;
 
-/// Removes their notes, CDA documents and FHIR bundles. The notes must have their patients by now.
+/// Removes their notes, documents, bundles and messages. The notes must have their patients by now.
 pub(crate) fn withhold_files(
     request: &Request<'_>,
     sources: &mut Sources,
@@ -28,7 +28,7 @@ pub(crate) fn withhold_files(
     let before = sources.files.len();
     sources.files.retain(|source| match source.format {
         Format::Text => !is_refused_text(request, source, exclusion, job),
-        Format::FhirJson => !is_refused_bundle(request, source, job),
+        Format::FhirJson | Format::Hl7 => !has_only_refusers(request, source, job),
         _ => true,
     });
     if sources.files.is_empty() {
@@ -91,8 +91,8 @@ fn is_refused_text(
         || !path_numbers(source).any(is_own) && in_path.any(|number| exclusion.has_number(number))
 }
 
-/// A bundle of several patients loses only their entries, when it is written.
-fn is_refused_bundle(request: &Request<'_>, source: &Source, job: &Job<'_>) -> bool {
+/// A file of several patients loses only their entries or messages, when it is written.
+fn has_only_refusers(request: &Request<'_>, source: &Source, job: &Job<'_>) -> bool {
     let (study, mut answers) = (request.study, Vec::new());
     let read = residual::visit([source].into_iter(), job, &mut |id: &str, _: &[(Kind, String)]| {
         answers.push(study.refusers().contains(study.patient(id)));

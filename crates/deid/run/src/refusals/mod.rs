@@ -66,7 +66,11 @@ pub(crate) fn find(
     register.withdrawals.add_pseudonyms(export.delivered_pseudonyms());
 
     match register.withdrawals.hold() {
-        Some(reason) => Err(stop(request, notices::with_advice(reason, request))),
+        Some(reason) => {
+            let reason =
+                notices::with_gap(reason, !register.numbers.knows_all(export.delivered_patients()));
+            Err(stop(request, notices::with_advice(reason, request)))
+        }
         None => Ok(Refusers::new(register.withdrawals.exclusion().clone())),
     }
 }

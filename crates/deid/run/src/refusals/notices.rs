@@ -14,13 +14,26 @@ pub(crate) fn warnings(request: &Request<'_>) -> Vec<Warning> {
     let (found, dismissed) = (count(Status::Withdrawn), count(Status::Dismissed));
     if found + dismissed > 0 {
         let total = phrase!(
-            "withdrawals in force: {found}, and dismissed: {dismissed}",
+            "withdrawal lines in force: {found}, and dismissed: {dismissed}",
             "现行撤回 {found} 条，已忽略 {dismissed} 条"
         );
         notes.push(with_advice(total, request));
     }
     let warning = |note: Message| Warning { code: Warning::STUDY_FOLLOWED, words: note.into() };
     notes.into_iter().map(warning).collect()
+}
+
+/// Warns against dismissing a line, if the register lacks the further numbers of earlier patients.
+pub(super) fn with_gap(text: Message, has_gap: bool) -> Message {
+    if !has_gap {
+        return text;
+    }
+    message!(
+        text,
+        "{text}; the study knows some delivered patients only by their patient id or pseudonym, so \
+         look that up before you dismiss a line",
+        "{text}；部分已交付的患者只能按患者编号或假名查找，忽略某一行之前请先查明"
+    )
 }
 
 /// Adds the command that shows the patients, if the run records them.

@@ -43,11 +43,20 @@ fn read_files(
 ) -> Shown {
     let mut shown = Shown::default();
     shown.joins_classes = plan.and_then(LocalRecoding::frozen_class_size).is_some();
+    // A receipt without a schema names the patients' column only for tables that it has measured.
+    let subjects = files.iter().filter_map(|file| Some(&*file.patients.as_ref()?.subject.column));
+    let subjects: Vec<&str> = subjects.collect();
     for file in files.iter().filter(|file| is_inside(&file.path)) {
         let lacks_labels = match Format::described(&file.format) {
             Some(format) if format.table().is_none() => false,
             _ => {
-                let is_read = read_table(folder, file, schema.table(&file.path), &mut shown, job);
+                let is_read = read_table(
+                    folder,
+                    file,
+                    (schema.table(&file.path), &subjects),
+                    &mut shown,
+                    job,
+                );
                 is_read.is_none() && (file.search.is_some() || file.patients.is_some())
             }
         };
@@ -129,11 +138,13 @@ fn count_groups(joined: &mut Joined, Register { roll, labels, .. }: &Register) {
 fn read_table(
     folder: &Path,
     file: &FileReceipt,
-    model: Option<&Table>,
+    (model, subjects): (Option<&Table>, &[&str]),
     shown: &mut Shown,
     job: &Job<'_>,
 ) -> Option<()> {
-    let (path, keys) = (folder.join(&file.path), patient_numbers(file, model)?);
+    let path = folder.join(&file.path);
+    let keys = patient_numbers(file, model).or_else(|| model.is_none().then(|| subjects.to_vec()));
+    let keys = keys.filter(|keys| !keys.is_empty())?;
     if cluster::released(&path).is_some() {
         return None;
     }

@@ -116,11 +116,11 @@ pub(super) fn unstated_exports(absent: u64) -> Message {
     )
 }
 
-pub(super) fn unfollowed_withdrawals() -> Message {
+pub(super) fn unfollowed_patients() -> Message {
     phrase!(
-        "this study has no list of its patients, so the deletion list lacks those who have \
-         withdrawn; deliver all the others, and have the recipient replace the earlier deliveries",
-        "本研究没有患者名册，删除清单中不含已撤回的患者；\
+        "the study's record has no list of the earlier patients, so the deletion list may lack \
+         some; deliver all who remain, and have the recipient replace the earlier deliveries",
+        "研究记录中没有此前患者的名册，删除清单可能不全；\
          请交付其余全部患者，并让接收方整体替换此前的交付"
     )
 }

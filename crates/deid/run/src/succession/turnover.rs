@@ -36,10 +36,12 @@ impl Turnover {
         let mut turnover = Turnover::default();
         let (held, waiting) = (&before.roll, &labelling.waiting);
         let withdrawn = find_withdrawn(request, held);
-        if held.is_empty() && before.deliveries > 0 && !withdrawn.is_empty() {
-            turnover.warnings.push(messages::unfollowed_withdrawals());
+        let (terms, is_complete) = (request.study.delivery_terms(), is_complete(request));
+        let has_lost_some =
+            !withdrawn.is_empty() || is_complete && terms.is_kept && !now.is_empty();
+        if held.is_empty() && before.deliveries > 0 && has_lost_some {
+            turnover.warnings.push(messages::unfollowed_patients());
         }
-        let is_complete = is_complete(request);
         let has_withdrawn = held.patients().any(|patient| withdrawn.contains(&patient));
         if now.is_empty() && is_complete && !has_withdrawn {
             return Ok(Turnover { kept: held.filtered(|_| true), ..turnover });
@@ -60,12 +62,19 @@ impl Turnover {
 
         let listed = held.pseudonyms().filter(|(patient, _)| gone.contains(patient));
         let mut deletions: BTreeSet<&str> = listed.map(|(_, name)| name).collect();
+        // A roll that was read back from a release may lack patients whom the recipient has.
+        let register = terms.register();
+        let is_read_back = before.memory.is_empty() && (before.has_unidentified || held.is_empty());
+        if before.deliveries > 0 && is_read_back {
+            let pseudonyms = register.withdrawals.withdrawn().map(|(_, pseudonym)| pseudonym);
+            deletions.extend(pseudonyms.filter(|pseudonym| !pseudonym.is_empty()));
+        }
         // A pseudonym stays if only the removed key behind it was corrected.
         now.pseudonyms().for_each(|(_, pseudonym)| _ = deletions.remove(pseudonym));
         turnover.deletions = deletions.into_iter().map(str::to_owned).collect();
+        drop(register);
 
         // Only the steward knows whether the others have left, or merely have no new records.
-        let terms = request.study.delivery_terms();
         let is_stated = terms.exports.is_some();
         let has_returned = counts.added < counts.patients;
         if !is_stated && !is_complete && terms.is_kept && has_returned && counts.absent > 0 {

@@ -207,6 +207,15 @@ fn a_rebuilt_record_lists_a_patient_who_withdraws_by_number_or_pseudonym() {
 }
 
 #[test]
+fn a_record_without_a_roll_warns_that_the_deletion_list_may_be_short() {
+    let hospital = Hospital::new();
+    let without_patients = [("wards.csv", "ward,beds\nEast,12\nWest,20\n".to_owned())];
+    hospital.send("a", &without_patients, &[]).unwrap();
+    let released = hospital.send("b", &export(0..20), &["P73007"]).unwrap();
+    assert!(warnings(&released, Warning::STUDY_RECORD).contains("no list of the earlier patients"));
+}
+
+#[test]
 fn without_its_record_a_release_with_withdrawals_is_neither_proven_nor_continued() {
     let hospital = Hospital::new();
     hospital.send("a", &export(0..20), &["P73007"]).unwrap();

@@ -95,7 +95,8 @@ pub enum EnclaveCommand {
         #[command(flatten)]
         study: StudyFolder,
         /// A file with one patient per line, under any of their numbers
-        list: PathBuf,
+        #[arg(required_unless_present = "show")]
+        list: Option<PathBuf>,
         /// Print as CSV whom each withdrawal has found. It names patients, so it must stay here
         #[arg(long)]
         show: bool,

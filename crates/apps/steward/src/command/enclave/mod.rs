@@ -44,7 +44,7 @@ pub fn run(command: EnclaveCommand, console: &Console) -> Result<(), Failure> {
         }
         EnclaveCommand::Verify { folder, host } => verify(&folder, &host, console),
         EnclaveCommand::Withdraw { study, list, show } => {
-            withdraw(&study.open()?, &list, show, console)
+            withdraw(&study.open()?, list.as_deref(), show, console)
         }
         EnclaveCommand::Destroy { study, out } => {
             write(&out, console, || Ok(study.open()?.destroy(console.language())?))
@@ -123,8 +123,14 @@ fn verify(folder: &Path, host: &str, console: &Console) -> Result<(), Failure> {
     console.paragraph([verdict, facts.in_language(console.language())].concat(), 0)
 }
 
-fn withdraw(study: &Study, list: &Path, shows: bool, console: &Console) -> Result<(), Failure> {
-    let done = study.withdraw(&medveil_run::read_withdrawals(list)?)?;
+fn withdraw(
+    study: &Study,
+    list: Option<&Path>,
+    shows: bool,
+    console: &Console,
+) -> Result<(), Failure> {
+    let lines = list.map(medveil_run::read_withdrawals).transpose()?;
+    let done = study.withdraw(&lines.unwrap_or_default())?;
     for finding in Finding::summarise(&done.findings) {
         note(console, &finding.into());
     }

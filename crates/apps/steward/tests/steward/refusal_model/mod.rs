@@ -81,6 +81,7 @@ fn check_routes<K: Keeper>(routes: impl IntoIterator<Item = Month>) {
     assert_eq!(failed.count(), 0);
 }
 
+#[expect(clippy::print_stderr, reason = "a failure must show its months")]
 fn holds<K: Keeper>(months: &[Month]) -> bool {
     let holds = catch_unwind(AssertUnwindSafe(|| live::<K>(months))).is_ok();
     if !holds {

@@ -30,7 +30,9 @@ fn continue_study(archive: &str, plan: &str) {
 
     let study = ["--schema", "dictionary.toml", "--key", "test-key", "--study", "heart"];
     let exports = ["--exports", "increments"];
-    home.ok(&[&["deid", "february", "--plan", plan, "--out", "next"], &study[..], &exports].concat());
+    home.ok(
+        &[&["deid", "february", "--plan", plan, "--out", "next"], &study[..], &exports].concat()
+    );
     let [first, second, next] =
         ["first", "second", "next"].map(|folder| Delivery::read(&home.path(folder)));
     next.assert_keeps(&first.of_patients(&second.patients()), LABELS);
