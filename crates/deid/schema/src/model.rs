@@ -588,7 +588,7 @@ fn inline_setting<T: Serialize>(name: &str, map: &BTreeMap<String, T>) -> String
     line + "\n"
 }
 
-const VERSION: u32 = 3;
+const VERSION: u32 = 4;
 
 const PREAMBLE: &str = "\
 # A source dictionary. Confirm it with `medveil review`, and pass it to `deid --schema`.

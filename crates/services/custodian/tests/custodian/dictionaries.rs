@@ -305,7 +305,7 @@ fn an_older_dictionary_keeps_its_classes_and_its_registration() {
     }
     let bare = Export { dictionary: Schema::default(), ..NAMED.clone() };
     let (world, text) = (bare.hospital(), Schema::new(tables).to_toml());
-    write_dictionary(&world, &text.replace("version = 3", "version = 2"));
+    write_dictionary(&world, &text.replace("version = 4", "version = 2"));
     assert_eq!(listed_classes(&world), listed_classes(&bare.hospital()));
 
     write_dictionary(&world, &text);
