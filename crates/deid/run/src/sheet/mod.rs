@@ -11,7 +11,7 @@
 //! | module | job |
 //! |---|---|
 //! | `choice`, `detail` | what a person can say, in both languages |
-//! | `doubts`, `traits` | the columns that demand an answer; the direct questions |
+//! | `open`, `doubts`, `traits` | the columns that demand an answer; the direct questions |
 //! | `proposal`, `preview`, `lines` | the entries; their input and output; their groups |
 //! | `disputes` | the cells that contradict a confirmed entry |
 //! | `patient_rows` | a few patients' rows, for a preview of the doctor's page |
@@ -29,6 +29,7 @@ mod edit;
 mod export;
 mod import;
 mod lines;
+mod open;
 mod patient_rows;
 mod places;
 mod preview;
