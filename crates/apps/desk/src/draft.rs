@@ -105,7 +105,7 @@ impl Draft {
     }
 
     pub(crate) fn has_dictionary(&self) -> bool {
-        !self.dictionary.tables().is_empty()
+        !self.dictionary.tables().is_empty() || !self.dictionary.losses().is_empty()
     }
 
     /// What dates can keep under the plan; nothing if it leaves no choice.

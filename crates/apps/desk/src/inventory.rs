@@ -46,20 +46,12 @@ pub(crate) fn other_files(look: &Look, scan: &Scan) -> Markup {
         Vec::from_iter(fields.map(|it| format!("{}{colon}{}", it.name, it.title(look))));
     fields.sort();
     fields.dedup();
-    let unreadable = scan
-        .unreadable
-        .iter()
-        .map(|(file, reason)| format!("{file}{colon}{}", reason.in_language(look.language)));
     html! {
         (parts::notices(
             look.say("Files that follow the rules for their format", "按各自格式的规则处理的文件"),
             &Vec::from_iter(names), 10
         ))
         (parts::notices(look.say("Detected fields", "识别出的字段"), &fields, 0))
-        (parts::notices(
-            look.say("Unreadable files, which are left out", "无法读取、不会纳入的文件"),
-            &Vec::from_iter(unreadable), 10
-        ))
         (parts::notices(look.say("Skipped files", "已跳过的文件"), &scan.skipped, 0))
     }
 }

@@ -61,6 +61,10 @@ impl Failed {
                 }
                 Message::from(lines).or_code("release.refused")
             }
+            DatasetError::Lost(open) => open.causes().with_help(Some(phrase!(
+                "repair the files, or accept their loss under “Check the data”",
+                "请修复这些文件，或在“核对数据”页确认接受其缺失"
+            ))),
             other => other.to_message(),
         };
         Self { code: Some(if error.is_refusal() { 1 } else { 2 }), message }

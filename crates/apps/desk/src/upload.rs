@@ -348,7 +348,16 @@ impl Visitor {
             (id, work::State::new(draft, 0, String::new()))
         };
         let (studies, state) = (self.desk.0.studies.clone(), Mutex::new(state));
-        let work = Arc::new(Work { id, names, bytes, inputs, folder, studies, state });
+        let work = Arc::new(Work {
+            id,
+            names,
+            bytes,
+            inputs,
+            folder,
+            studies,
+            state,
+            lost: Arc::default(),
+        });
         self.desk.works(|works| works.insert(id, Arc::clone(&work)));
         if work.draft().1.inherited.is_some() {
             self.desk.gather_withdrawals(&work);

@@ -44,6 +44,7 @@ pub(super) struct Work {
     pub(super) folder: Folder,
     pub(super) studies: Studies,
     pub(super) state: Mutex<State>,
+    pub(super) lost: backend::RunLosses,
 }
 
 #[derive(Default)]
@@ -173,6 +174,7 @@ impl Work {
             paths: self.inputs.clone(),
             reading: reading.clone(),
             progress: Arc::default(),
+            lost: Arc::clone(&self.lost),
         }
     }
 

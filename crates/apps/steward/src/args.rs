@@ -322,6 +322,9 @@ pub struct ReviewArgs {
     /// Release TABLE.COLUMN although the check objects; the reason appears in the report
     #[arg(long, value_name = "COLUMN=REASON", requires = "by")]
     pub overrule: Vec<String>,
+    /// Release without this unreadable file, for as long as it stays the same
+    #[arg(long, value_name = "FILE", requires = "by", num_args = 1..)]
+    pub accept_loss: Vec<String>,
     /// Say what the codes of TABLE.COLUMN mean to a doctor, such as 1:final,9:cancelled
     #[arg(long, value_name = "COLUMN=CODES", requires = "by")]
     pub codes: Vec<String>,
@@ -660,6 +663,12 @@ pub struct CleanTextArgs {
     /// also have `keep: WORDS`, `pattern: REGEX` and `misspellings: yes`
     #[arg(long, value_name = "FILE")]
     pub known: Option<PathBuf>,
+    /// A key file, so that a renamed file gets the same name in every run [default: a random key]
+    #[arg(long, value_name = "FILE")]
+    pub key: Option<PathBuf>,
+    /// The source dictionary with the unreadable files whose loss is accepted
+    #[arg(long, value_name = "FILE")]
+    pub schema: Option<PathBuf>,
     /// How aggressively to remove uncertain words, from 0 to 100
     #[arg(
         long, value_name = "N", default_value_t = medveil_notes::Cleaner::CAUTION,

@@ -151,6 +151,7 @@ const TEXTS: &[Texts] = &[
             ("traits", "指明个人特征所在的列；特征为 birth、age、sex、home 或 ethnicity"),
             ("set", "按所给选项确认 表.列，如 age 或 remove；`unanswered` 指其余可能识别个人的列"),
             ("confirm", "按建议确认：表、表.列、`tables`、`bulk` 或 `all`；不含可能识别个人的列"),
+            ("accept_loss", "接受这个无法读取的文件缺失；文件变化后须重新确认"),
             ("overrule", "不采纳核查意见，仍发布 表.列；理由会写入报告"),
             ("write_sheet", "将确认表写入新的 .xlsx 或 .csv 文件，示例值已遮盖"),
             ("codes", "说明某列各代码的临床含义，如 1:final,9:cancelled"),
@@ -429,6 +430,8 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ),
             ("inputs", "文件或文件夹：纯文本、DOCX、RTF、HTML、PDF、CDA、JSON Lines"),
             ("out", "存放处理后文本的文件夹"),
+            ("key", "密钥文件，使改名的文件每次得到相同的名称 [默认：随机密钥]"),
+            ("schema", "源数据字典，其中记有已确认接受缺失的文件"),
             (
                 "known",
                 "已知姓名、号码与地址的清单，每行一个；也可写 `保留：`、`格式：`、`错别字：是`",

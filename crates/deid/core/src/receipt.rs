@@ -343,7 +343,7 @@ impl Receipt {
     }
 
     /// The same with the tables that the run has read, although the study lists nothing of them.
-    fn input_schema(&self) -> Option<Schema> {
+    pub fn input_schema(&self) -> Option<Schema> {
         let entries = self.utility.as_object().into_iter().flatten();
         let unlisted = entries.filter(|(_, entry)| entry[UNLISTED] == true).map(|(file, _)| file);
         self.schema_of(self.files.iter().map(|file| &file.path).chain(unlisted))

@@ -18,7 +18,7 @@
 //! - `listing.rs` collects the entries of the files for report and receipt.
 //! - `anonymize.rs` generalises one table without a plan.
 //! - `intake` and `packing.rs` find and unpack the inputs, `prepare.rs` and `file_names.rs` name
-//!   them, and `withhold.rs` leaves out unreadable ones. `stage.rs` puts a release in place at
+//!   them, and `losses` stops at unreadable ones. `stage.rs` puts a release in place at
 //!   once, and `own_files.rs` decides what it may replace.
 //! - `discovery.rs` lists inputs for other commands, with all that was skipped (`skipped.rs`).
 //! - `study_record` remembers a study's choices and deliveries, so that its releases join.
@@ -56,10 +56,12 @@ mod kinds;
 mod limits;
 mod linked;
 mod listing;
+mod losses;
 mod meaning;
 mod measurement;
 mod needs;
 mod note_files;
+mod note_names;
 mod notes;
 mod omitted;
 mod own_files;
@@ -125,8 +127,11 @@ pub use intake::full_text::{Unsearched, read_full_text};
 pub use intake::known::open_known_list;
 pub use intake::parts::names::table_of_part;
 pub use linked::compare_patients;
+pub use losses::search::{ScannedInputs, find_losses, lost_images};
+pub use losses::{Loss, OpenLosses, accept_losses, require_accepted};
 pub use needs::files::format_name as name_in_needs;
 pub use note_files::NOTE_FILES;
+pub use note_names::{input_name, note_names};
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
 pub use refusals::read_withdrawals;
@@ -147,4 +152,3 @@ pub use studies::layout::group_images_by_patient;
 pub use study_record::{Delivery, StudyHistory, deliver_trial, trial_delivery};
 pub use terms::file_keys;
 pub use verify::{Check, Rerun, Verification, verify};
-pub use withhold::ScannedInputs;

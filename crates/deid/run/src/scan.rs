@@ -14,11 +14,11 @@ use serde::Serialize;
 use crate::check::TableSamples;
 use crate::error::DatasetError;
 use crate::formats::{Format, FormatError};
+use crate::losses::search::{ScannedInputs, scan_readable};
 use crate::schema::InputTables;
 use crate::source::{Hidden, Source};
 use crate::source_dictionary::FittedDictionary;
 use crate::source_dictionary::variables::{VariableSearch, with_places};
-use crate::withhold::{ScannedInputs, scan_readable};
 
 /// The findings in one file.
 #[derive(Debug, Serialize)]
@@ -72,7 +72,7 @@ pub fn scan_extract(
     options: detect::Options,
     job: &Job<'_>,
 ) -> Result<ExtractScan, DatasetError> {
-    let (mut files, mut inputs) = scan_readable(inputs, options, job)?;
+    let (mut files, mut inputs) = scan_readable(inputs, declared.tables(), options, job)?;
     files.iter_mut().for_each(use_fhir_model);
     let tables = InputTables::new(&inputs.sources, |source| source.job(job));
     let mut samples = TableSamples::default();

@@ -11,7 +11,7 @@ use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::job::Job;
 use medveil_dicom::Image;
 use medveil_documents::Container;
-use medveil_errors::{Coded, Message};
+use medveil_errors::Coded;
 use medveil_platform::paths;
 use medveil_schema::locator::Located;
 use medveil_schema::variables::Shape;
@@ -77,8 +77,10 @@ pub struct Source {
     pub(super) delimiter: u8,
     /// Whether the run repeats a legacy release that a cluster wrote in parts.
     pub(super) in_parts: bool,
-    /// Whether it was found in a folder or an archive, and so may be withheld.
+    /// Whether it was found in a folder or an archive, and so its loss may be accepted.
     pub(super) in_folder: bool,
+    /// Whether the plan releases none of its columns, as an attempt at the run has shown.
+    pub(super) releases_nothing: bool,
     /// Its name in the inputs, if it has another in the release.
     pub(super) origin: Option<String>,
     /// The encoding of `text`, if it is known.
@@ -175,6 +177,7 @@ impl Source {
             delimiter: b',',
             in_parts: false,
             in_folder: false,
+            releases_nothing: false,
             origin: None,
             encoding: None,
             is_converted: false,
@@ -466,32 +469,30 @@ pub struct Sources {
     /// Images. They become one source when all of them are found.
     pub(super) images: Vec<Image>,
     pub(super) unpacked_images: NamedHandles,
-    /// Files in folders that cannot be read, by name.
-    pub(super) unreadable: Vec<(String, SourceError)>,
+    /// Files in folders that cannot be read.
+    pub(super) unreadable: Vec<UnreadableFile>,
+    /// The skipped files that have no content, by name.
+    pub(super) empty: Vec<String>,
     /// Why files were skipped although they may hold data, by name.
     pub(super) explanations: Vec<(String, Words)>,
     /// Names in archives that are listed in the wrong code page.
     pub(super) misread_names: intake::MisreadNames,
 }
 
+/// A file of a folder that cannot even be listed as a source.
+#[derive(Debug)]
+pub(super) struct UnreadableFile {
+    pub(super) name: String,
+    /// Its size in bytes; 0 for a folder.
+    pub(super) size: u64,
+    pub(super) error: SourceError,
+}
+
 impl Sources {
     /// Fails with the first file that cannot be read.
     pub(super) fn strict(mut self) -> Result<Sources, SourceError> {
         let first = self.unreadable.drain(..).next();
-        first.map_or(Ok(self), |(_, error)| Err(error))
-    }
-
-    /// Takes the names of the unreadable files, each with the reason.
-    pub(super) fn take_unreadable(&mut self) -> Vec<(String, Message)> {
-        let reason = |(name, error): (String, SourceError)| {
-            let after_path = |text: &str| {
-                let split = |colon| text.split_once(&format!("{name}{colon}"));
-                split(": ").or_else(|| split("：")).map_or(text, |(_, reason)| reason).to_owned()
-            };
-            let reason = error.to_message().map(after_path);
-            (name, reason)
-        };
-        self.unreadable.drain(..).map(reason).collect()
+        first.map_or(Ok(self), |file| Err(file.error))
     }
 
     /// Leaves out the file at `path`, which the inputs call `name`.

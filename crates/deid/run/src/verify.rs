@@ -22,7 +22,7 @@ use crate::formats::{Format, folder_format, is_written_as};
 use crate::receipt_path::is_inside;
 use crate::request::{Request, Settled};
 use crate::source::{Source, names, parts, released};
-use crate::withhold::release_readable;
+use crate::withhold::repeat_readable;
 use crate::{cluster, prepare, study_record};
 
 /// One check with its result.
@@ -479,7 +479,7 @@ fn run_again(
     let sources =
         prepare::for_receipt(receipt, request.inputs, request.plan, request.study, as_stored, job)?;
     let again = crate::temporary::PrivateFolder::new().map_err(DatasetError::TemporaryFolder)?;
-    let outcome = match release_readable(request, sources, None, again.path(), job) {
+    let outcome = match repeat_readable(request, sources, again.path(), job) {
         Err(error @ DatasetError::Refused { .. }) => {
             result.add(
                 phrase!("the plan can be run on the raw data", "按方案可由原始数据生成发布包"),

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::clinical::{ClinicalCodes, ClinicalRoles, EntryType, VariableClasses};
 use crate::evidence::Assessment;
 use crate::forms::Form;
+use crate::losses::AcceptedLoss;
 use crate::meaning::{Derivation, RowUnit, Stability};
 use crate::roles::{KnownAs, Role};
 use crate::variables::{Notation, Place};
@@ -23,12 +24,14 @@ pub struct Schema {
     /// Sorted by file.
     pub(crate) tables: Vec<Table>,
     pub(crate) assessments: Vec<Assessment>,
+    /// Sorted by file.
+    pub(crate) losses: Vec<AcceptedLoss>,
 }
 
 /// Schemas are equal if they give the same release, however they were reached.
 impl PartialEq for Schema {
     fn eq(&self, other: &Schema) -> bool {
-        self.tables == other.tables
+        self.tables == other.tables && self.losses == other.losses
     }
 }
 
@@ -323,7 +326,7 @@ impl Schema {
     /// A schema of these tables.
     pub fn new(mut tables: Vec<Table>) -> Schema {
         tables.sort_by(|a, b| a.file.cmp(&b.file));
-        Schema { tables, assessments: Vec::new() }
+        Schema { tables, ..Schema::default() }
     }
 
     /// Parses a schema file. It may leave out tables and columns.
@@ -334,6 +337,8 @@ impl Schema {
             version: u32,
             #[serde(default)]
             table: Vec<Table>,
+            #[serde(default)]
+            loss: Vec<AcceptedLoss>,
         }
         // The parser's own message quotes the line, which is patient data in the wrong file.
         let mut file: File = toml::from_str(text).map_err(|error| {
@@ -355,7 +360,7 @@ impl Schema {
             }
         }
         file.table.iter_mut().try_for_each(Table::complete_confirmed)?;
-        Ok(Schema::new(file.table))
+        Ok(Schema::new(file.table).accepting(file.loss))
     }
 
     /// The schema file, with one line for each column.
@@ -379,6 +384,10 @@ impl Schema {
                 out.push_str(",\n");
             }
             out.extend(["]\n", &codes, &parents]);
+        }
+        for loss in &self.losses {
+            let entry = toml::to_string(loss).expect("a loss has only strings and a size");
+            out.extend(["\n[[loss]]\n", &entry]);
         }
         out
     }

@@ -33,7 +33,12 @@ impl ConfirmedSchema {
 
     /// Text that changes with the schema; empty if there is none.
     pub(crate) fn stamp(&self) -> String {
-        self.0.tables().iter().map(|table| json!(table).to_string()).collect()
+        let tables = self.0.tables().iter().map(|table| json!(table).to_string());
+        tables.chain(self.0.losses().iter().map(|loss| json!(loss).to_string())).collect()
+    }
+
+    pub(crate) fn accepts(&self, loss: &medveil_run::Loss) -> bool {
+        loss.accepted_by(&self.0).is_some()
     }
 
     /// A registration's schema with these tables in place of its confirmed ones. If they agree, it

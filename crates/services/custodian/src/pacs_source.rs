@@ -40,10 +40,7 @@ pub(crate) fn retrieve(
         let known = before.and_then(|before| std::fs::read_dir(before.join(study.folder())).ok());
         let known: Vec<_> = known.into_iter().flatten().flatten().collect();
         if known.is_empty() || Some(known.len() as u64) != study.images() {
-            for file in pacs.retrieve(&study, &to).map_err(fault)?.withheld {
-                let (pacs, study) = (&source.address, study.folder());
-                tracing::warn!(%pacs, study, file, "an image without a DICOM header is withheld");
-            }
+            pacs.retrieve(&study, &to).map_err(fault)?;
             continue;
         }
         for image in known {

@@ -22,6 +22,7 @@ use crate::files::{make_private, private_file};
 use crate::keys::dataset_study;
 use crate::layout::{Layout, SchemaFile};
 use crate::live_source::LiveSources;
+use crate::losses::LostImages;
 use crate::persons::{self, Declaration, MappedSource, Roster};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
@@ -192,6 +193,13 @@ fn read(
     }
     let input = tables.as_ref().map_or(input, |tables| tables.path().to_owned());
     let (sources, scratch) = (&live(&input)?, work.path());
+    // Once the node has taken the dataset, its exports wait for `dataset accept` instead.
+    let is_new = !settings.folder.join("sources").join(dataset.label.as_str()).exists();
+    let images = is_new.then(|| LostImages::find((&input, sources), None, dataset.label, settings));
+    if let Some(fault) = images.transpose()?.and_then(|images| images.fault()) {
+        let advice = "repair them, or accept their loss with `medveil review --accept-loss`";
+        return Err(Reason::Source { fault: format!("{}; {advice}", fault.details) }.into());
+    }
     let converted = Conversion { dataset, input: &input, sources, scratch }.all()?;
     let input = converted.as_ref().map_or(input, |converted| converted.path().to_owned());
     let (inputs, job) = (std::slice::from_ref(&input), reading(&input, settings)?);

@@ -48,6 +48,12 @@ impl SourceFault {
         [INCOMPLETE, UNCLASSIFIED, RENUMBERED, NOISE].contains(&self.name)
     }
 
+    /// The fault of an export that has lost something. Only the steward sees the `names`.
+    pub(crate) fn incomplete(finding: &str, names: &str) -> Self {
+        let message = format!("the export waits for the steward: {finding}");
+        SourceFault { name: INCOMPLETE, details: format!("{message} ({names})"), message }
+    }
+
     /// The reasons for which a readable export waits for the steward, if there are any.
     pub(crate) fn of_export(
         (old, new): (Snapshot<'_>, Snapshot<'_>),

@@ -33,6 +33,7 @@ use crate::interrupt::{Interrupt, Point};
 use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, latest};
 use crate::live_source::{self, Listing};
+use crate::losses::LostImages;
 use crate::persons::MappedSource;
 use crate::reason::Reason;
 use crate::records::MAX_RECORD;
@@ -187,16 +188,25 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let folder = live_source::copy_folder(&self.settings.folder, settings.label);
         let before = base.as_ref().map(|(version, ..)| self.copy(settings, *version));
         let (buckets, before) = (&self.settings.buckets, before.as_deref());
-        let (mut sources, losses) =
+        let (mut sources, mut losses) =
             self.live_sources.files(settings, listing, buckets, before, &folder)?;
-        // This reading becomes the next version, or the copy of one that is already registered.
         let latest = registered.as_ref().map_or(0, |registered| registered.version);
         let copied = base.as_ref().map_or(0, |(copied, ..)| *copied);
+        let mut input = settings.path.local().unwrap_or(&folder);
+
+        // A version that is already registered must be copied as it is, with all its losses.
+        let images = LostImages::find((input, &sources), before, settings.label, &self.settings)?;
+        let fault = images.fault().filter(|fault| accepted != Some(&fault.details));
+        if fault.is_some() && copied == latest {
+            return Ok(fault);
+        }
+        losses.extend(images.message());
+
+        // This reading becomes the next version, or the copy of one that is already registered.
         for version in [latest, latest + 1].into_iter().filter(|version| *version > copied) {
             self.store.set_losses(settings.label, version, &losses)?;
         }
 
-        let mut input = settings.path.local().unwrap_or(&folder);
         let scratch = &self.settings.folder.clone();
         let (tables, mapped);
         if let Some(mapping) = mapping {

@@ -65,7 +65,7 @@ pub(super) fn scan(
         .map_err(|error| input.failure(&error))?;
     Ok(Scan {
         skipped: scan.inputs.skipped,
-        unreadable: scan.inputs.unreadable.into_iter().collect(),
+        unreadable: scan.inputs.unreadable,
         sources: scan.inputs.sources,
         ..Scan::new(&json!(scan.files), &scan.schema)
     })
@@ -239,6 +239,9 @@ impl Input {
     }
 
     fn failure(&self, error: &DatasetError) -> Failed {
+        if let DatasetError::Lost(open) = error {
+            *self.lost.lock().unwrap_or_else(PoisonError::into_inner) = open.losses().to_vec();
+        }
         let (failed, base) =
             (Failed::from_run(error), format!("{}{MAIN_SEPARATOR}", self.base.display()));
         Failed { message: failed.message.map(|text| text.replace(&base, "")), ..failed }

@@ -26,7 +26,12 @@ pub(crate) struct Input {
     pub(crate) reading: Reading,
     /// Receives the number of bytes that are done.
     pub(crate) progress: Arc<AtomicU64>,
+    /// Receives the losses at which a run stops.
+    pub(crate) lost: RunLosses,
 }
+
+/// A run reads more than a scan, and so may find further losses.
+pub(crate) type RunLosses = Arc<std::sync::Mutex<Vec<medveil_run::Loss>>>;
 
 impl Input {
     /// The last arguments of a command that reads the files.

@@ -75,6 +75,7 @@ async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Response {
                 "已保存。其余建议可能随之变化，请再确认一次。"
             )) }
         }
+        (super::losses::panel(look, work, &scan))
         (inventory::other_files(look, &scan))
         (content)
     })

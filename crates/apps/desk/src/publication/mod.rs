@@ -168,13 +168,7 @@ fn issuer_field(look: &Look, typed: &Fields) -> Markup {
 
 fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
     let draft = work.draft().1;
-    // A file with some damaged records, or a damaged image among others, is still copied.
-    let is_copied = |name: &str| {
-        scan.sources.iter().any(|source| {
-            source.name == name || source.images().iter().any(|image| image.name == name)
-        })
-    };
-    let unread = scan.unreadable.keys().filter(|name| !is_copied(name));
+    let unread = scan.unreadable.iter().map(|loss| &loss.file);
     let models = scan.tables.iter().filter_map(|table| table.model.clone());
     html! {
         @if !medveil_schema::Schema::new(models.collect()).is_confirmed() {

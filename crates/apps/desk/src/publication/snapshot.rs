@@ -2,6 +2,7 @@
 //! CSV.
 
 use std::{
+    collections::BTreeSet,
     ffi::OsStr,
     fs::{self, File},
     io::{self, BufWriter, Write as _},
@@ -14,7 +15,7 @@ use std::{
 };
 
 use medveil_platform::{paths, private::TempFolder};
-use medveil_run::{Format, Source};
+use medveil_run::{Format, Source, require_accepted};
 use medveil_schema::{Schema, Table, table_name};
 use medveil_scratch::Content;
 use medveil_table::Job;
@@ -41,6 +42,9 @@ impl Snapshot {
         parent: &Path,
         cancelled: &AtomicBool,
     ) -> Result<(TempFolder, Schema), Failed> {
+        let losses = &self.scan.unreadable;
+        require_accepted(losses, &self.draft.dictionary).map_err(|it| Failed::from_run(&it))?;
+        let lost: BTreeSet<&str> = losses.iter().map(|loss| loss.file.as_str()).collect();
         fs::create_dir_all(parent)?;
         let copy = TempFolder::new_in(parent, "dataset-", "")?;
         let hints = self.draft.reading.hints()?;
@@ -49,7 +53,10 @@ impl Snapshot {
         let mut tables = Vec::new();
         for (source, scanned) in self.scan.sources.iter().zip(&self.scan.tables) {
             job.check().map_err(|_| Failed::stopped())?;
-            let path = write_source(source, copy.path(), &job)?;
+            if lost.contains(source.name.as_str()) {
+                continue;
+            }
+            let path = write_source(source, &lost, copy.path(), &job)?;
             self.input.progress.fetch_add(source.size, Ordering::Relaxed);
             let is_dated = date_order.is_some() && source.format == Format::Csv;
             // The scan has found the entries of a file that a later export renamed.
@@ -66,9 +73,15 @@ impl Snapshot {
 }
 
 /// Returns the path of the copy.
-fn write_source(source: &Source, folder: &Path, job: &Job<'_>) -> Result<PathBuf, Failed> {
+fn write_source(
+    source: &Source,
+    lost: &BTreeSet<&str>,
+    folder: &Path,
+    job: &Job<'_>,
+) -> Result<PathBuf, Failed> {
     if source.format == Format::Dicom {
-        for (number, image) in source.images().iter().enumerate() {
+        let images = source.images().iter().filter(|image| !lost.contains(image.name.as_str()));
+        for (number, image) in images.enumerate() {
             job.check().map_err(|_| Failed::stopped())?;
             let mut copy = File::create(folder.join(format!("{number:07}.dcm")))?;
             io::copy(&mut Content::open(&image.path)?, &mut copy)?;

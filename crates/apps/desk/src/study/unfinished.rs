@@ -104,7 +104,7 @@ impl Studies {
             inputs = folder.uploaded(&names);
         }
         let state = Mutex::new(State::new(draft, revision, confirmer));
-        Some(Work { id, names, bytes, inputs, folder, studies, state })
+        Some(Work { id, names, bytes, inputs, folder, studies, state, lost: Arc::default() })
     }
 
     fn saved_draft(&self, draft: &Draft) -> SavedDraft {

@@ -70,6 +70,10 @@ impl Selection {
         !self.unlisted_tables.contains(file)
     }
 
+    pub(crate) fn leave_out(&mut self, tables: impl IntoIterator<Item = String>) {
+        self.unlisted_tables.extend(tables);
+    }
+
     pub fn has_column(&self, file: &str, column: &str) -> bool {
         self.unlisted_columns.get(file).is_none_or(|unlisted| !unlisted.contains(column))
     }

@@ -16,9 +16,10 @@ use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Invalid;
 use medveil_deid_core::relabel::Labeller;
 use medveil_deid_core::study::{Prf, Suite};
-use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms};
+use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms, Withheld};
 use medveil_errors::{Coded, Message};
 use medveil_report::Warning;
 use medveil_table::Written;
@@ -30,6 +31,7 @@ use super::recognise::UnknownFile;
 use super::{Format, FormatError, pixel_report};
 use crate::account::assessor_of_patients;
 use crate::error::DatasetError;
+use crate::losses::Loss;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
 use crate::request::Request;
@@ -229,7 +231,7 @@ impl RecodableFormat for ImageRun {
         keys: &FileKeys,
         job: &Job<'_>,
     ) -> Result<bool, DatasetError> {
-        let (suite, invalid) = (request.study.suite(), request.plan.head.invalid);
+        let (suite, invalid) = (request.study.suite(), on_damage(request));
         let terms = Terms { executor: &self.executor, suite, keys, invalid };
         medveil_dicom::dry_run(&source.images, &terms, job)?;
         Ok(true)
@@ -258,7 +260,7 @@ impl RecordFormat for ImageRun {
         let folder = place.0.join(&source.name);
         fs::create_dir_all(&folder)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
-        let (suite, invalid) = (request.study.suite(), request.plan.head.invalid);
+        let (suite, invalid) = (request.study.suite(), on_damage(request));
         let terms = Terms { executor: &self.executor, suite, keys, invalid };
         // A dry run has counted them too.
         self.executor.take_lost_documents();
@@ -276,7 +278,8 @@ impl RecordFormat for ImageRun {
             otherwise: ("no rule: DICOM PS3.15, Basic Profile", "profile"),
             loss: done.tally.loss(),
             warnings: pixel_report::warnings(&done.withheld, &pixels),
-            notes: done.withheld.iter().map(note).collect(),
+            notes: notes(&done.withheld),
+            losses: losses(&source.images, &done.withheld),
             input: done.input,
             output: done.output,
             dropped: done.dropped,
@@ -316,21 +319,40 @@ fn lost_documents(count: u64) -> Option<Warning> {
     (count > 0).then_some(Warning { code: "documents-lost", words })
 }
 
-/// The note for the steward on a withheld image, with the reason.
-fn note((name, reason): &(String, Reason)) -> Words {
-    let Words { en, zh } = match reason {
-        Reason::Pixels(it) if it.is_face() => words(it.to_string(), "可能显示面部"),
-        Reason::Pixels(reason @ medveil_dicom::Withheld::Directory) => {
-            words(reason.to_string(), "文件目录（DICOMDIR），其中的文件名在发布包中已改变")
+/// A run passes over damaged images, to name them all as losses. A node has no such list, and so
+/// follows the plan.
+fn on_damage(request: &Request<'_>) -> Invalid {
+    if request.settled.is_empty() { Invalid::Redact } else { request.plan.head.invalid }
+}
+
+/// The cause, if an image was withheld because it cannot be read.
+fn damage(reason: Reason) -> Option<Message> {
+    match reason {
+        Reason::Fault(fault) => Some(fault.to_message()),
+        Reason::Pixels(reason @ Withheld::Unreadable) => {
+            Some(Message::from(reason.words()).or_code("dicom.invalid"))
         }
-        Reason::Pixels(reason) => words(reason.to_string(), "像素中可能含有身份信息"),
-        Reason::Fault(fault) => words(
-            fault.to_string(),
-            format!("文件无法读取（{}）", Words::from(fault.to_message()).zh),
-        ),
+        Reason::Pixels(_) => None,
+    }
+}
+
+fn losses(images: &[Image], withheld: &[(String, Reason)]) -> Vec<Loss> {
+    let loss = |(name, reason): &(String, Reason)| {
+        let at = images.binary_search_by(|image| image.name.cmp(name)).ok()?;
+        Some(Loss::of_image(&images[at], damage(*reason)?))
     };
-    let name = name.escape_debug();
-    Words { en: format!("withheld: {name}: {en}"), zh: format!("未发布：{name}：{zh}") }
+    withheld.iter().filter_map(loss).collect()
+}
+
+/// The notes for the steward on the images that stay because of what they show.
+fn notes(withheld: &[(String, Reason)]) -> Vec<Words> {
+    let note = |(name, reason): &(String, Reason)| {
+        let Reason::Pixels(shown) = reason else { return None };
+        let (name, Words { en, zh }) = (name.escape_debug(), shown.words());
+        let words = words!("withheld: {name}: {en}", "未发布：{name}：{zh}");
+        damage(*reason).is_none().then_some(words)
+    };
+    withheld.iter().filter_map(note).collect()
 }
 
 /// The largest image in bytes, as a file and with its pixels unpacked. Whether an image is released

@@ -237,6 +237,7 @@ impl RecordFormat for MessageRun {
             dropped: done.dropped,
             dropped_records: done.dropped_records,
             origins: None,
+            losses: Vec::new(),
             warnings: misplaced(&done.tally).into_iter().chain(repeated(executor)).collect(),
             notes: no_segments(&done.tally).into_iter().collect(),
         })

@@ -378,6 +378,7 @@ impl RecordFormat for ResourceRun {
             dropped: done.dropped,
             dropped_records: done.dropped_records,
             origins: None,
+            losses: Vec::new(),
             warnings: std::mem::take(&mut self.warnings),
             notes: Vec::new(),
         })

@@ -346,6 +346,7 @@ pub(super) fn write(
         output,
         dropped_records: Vec::new(),
         origins: None,
+        losses: Vec::new(),
         rules: Vec::new(),
         otherwise: match task.request.plan.head.unmatched {
             Unmatched::Keep => ("no rule", "keep"),
@@ -372,6 +373,16 @@ fn description(source: &Source) -> &'static str {
 /// The text of a note; `None` if it cannot be read, which its release reports.
 pub(crate) fn text(source: &Source, job: &Job<'_>) -> Option<String> {
     open(source, job).ok().map(|opened| opened.text)
+}
+
+/// Fails as a run would, if the text cannot be had.
+pub(crate) fn check_readable(source: &Source, job: &Job<'_>) -> Result<(), DatasetError> {
+    let in_file = |error: FormatError| error.in_file(source.path.display().to_string());
+    let OpenDocument { text, .. } = open(source, &source.job(job)).map_err(in_file)?;
+    if cda::is_cda(source) {
+        cda::scan(&text, detect::Options::default()).map_err(|error| in_file(error.into()))?;
+    }
+    Ok(())
 }
 
 fn open(source: &Source, job: &Job<'_>) -> Result<OpenDocument, FormatError> {

@@ -58,6 +58,7 @@ pub(super) fn seal(
         report,
         figures: Figures { files, risk, utility },
         skipped: schema.sources.skipped.clone(),
+        losses: details.losses,
         notes: details.notes.into_values().collect(),
         dropped: details.dropped,
         image_origins: details.image_origins,

@@ -28,6 +28,7 @@ use crate::error::DatasetError;
 use crate::flattened::FlatRecords;
 use crate::formats::{Format, idle_rules};
 use crate::listing::FileListing;
+use crate::losses::Loss;
 use crate::needs::notices;
 use crate::note_files::RevealingNotes;
 use crate::place::Place;
@@ -76,6 +77,7 @@ pub(super) struct ReleaseDetails {
     pub(super) notes: BTreeMap<usize, (String, Vec<Words>)>,
     pub(super) dropped: BTreeMap<String, Vec<u64>>,
     pub(super) image_origins: Vec<u64>,
+    pub(super) losses: Vec<Loss>,
     pub(super) unused_rules: Vec<usize>,
     pub(super) broken_joins: Vec<DisputedColumn>,
 }
@@ -324,6 +326,7 @@ impl<'a> ReleaseWriter<'a> {
         self.details.dropped.insert(source.name.clone(), take(&mut changes.dropped_records));
         self.details.notes.insert(at, (source.name.clone(), take(&mut changes.notes)));
         self.details.image_origins.extend(changes.origins.take().unwrap_or_default());
+        self.details.losses.append(&mut changes.losses);
         self.amendments.settle(&mut changes.rules);
         (changes.report(request.plan, source), changes.receipt(request.plan, source))
     }

@@ -188,12 +188,14 @@ fn extract(
         .iter()
         .filter(|source| source.shape.is_some())
         .filter_map(|source| Some((source.name.clone(), source.origin.clone()?)));
+    let unreleased = sources.iter().filter(|source| source.releases_nothing);
     // No table has to have a column of this name.
     let mut waived = given.waived().clone();
     waived.insert(note_files::NOTE_FILES.to_owned());
     let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
         .limited_by(request.plan)
+        .without_tables(unreleased.map(|source| source.name.clone()))
         .with_comments_withheld(given.withholds_comments())
         .with_selected(given.selected().clone())
         .with_waived(waived)

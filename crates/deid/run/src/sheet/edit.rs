@@ -281,7 +281,8 @@ impl<'a> Edit<'a> {
             (0..self.tables.len()).filter_map(|at| self.table(at, &keys)).collect();
         let mut tables = updated(self.sheet.given.tables(), &tables);
         self.apply_places(&mut tables);
-        Schema::from_toml(&Schema::new(tables).to_toml()).map_err(|error| error.to_message())
+        let dictionary = self.sheet.given.with_tables(tables);
+        Schema::from_toml(&dictionary.to_toml()).map_err(|error| error.to_message())
     }
 
     /// A table's entry: what is confirmed or was given, and the names of the other columns. What is

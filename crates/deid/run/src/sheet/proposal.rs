@@ -42,7 +42,6 @@ impl Sheet {
     ) -> Result<Sheet, DatasetError> {
         let record = StudyRecord::open(request)?;
         let mut sources = crate::prepare::for_run(request, job)?;
-        let unreadable = sources.take_unreadable();
         let (SchemaDecision { mut model, findings, fitted }, samples) =
             pipeline::propose(request, &mut sources, record.as_ref(), cache, job)?;
         let (sources, preview) =
@@ -60,7 +59,6 @@ impl Sheet {
             listed: Selection::new(request.plan, &model),
         };
         let (mut tables, mut entries, mut notes) = (Vec::new(), Vec::new(), proposer.notes());
-        notes.extend(unreadable.iter().map(|(file, reason)| Words::from(reason.located(file))));
         for (at, table) in model.tables().iter().enumerate() {
             let (examples, error) = preview.examples(table, &samples, job);
             notes.extend(error.map(|error| Words::from(error.located(&proposer.names[at].0))));

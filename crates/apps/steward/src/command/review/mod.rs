@@ -3,6 +3,7 @@
 mod answers;
 mod display;
 mod flags;
+mod losses;
 mod meaning;
 mod prompt;
 
@@ -29,6 +30,7 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
     let mut cache = TableCache::default();
     let sheet = make_sheet(args, &dictionary, &mut cache, console)?;
     let mut review = Review { args, console, dictionary, sheet, cache, is_changed: false };
+    losses::settle(&mut review)?;
     let mut changes = Vec::new();
     if let Some(path) = &args.read_sheet {
         let bytes = std::fs::read(path).map_err(|error| error.to_message());
@@ -45,6 +47,7 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
         return meaning::preview(&review, patient);
     }
     let lists = [
+        &args.accept_loss,
         &args.codes,
         &args.belongs_to,
         &args.answer,
