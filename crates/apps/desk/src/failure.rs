@@ -119,7 +119,7 @@ fn code(failed: &Failed) -> &'static str {
 
 /// Whether other reading options might help.
 pub(crate) fn concerns_reading(failed: &Failed) -> bool {
-    let prefixes = ["input.encoding", "table.", "csv.", "value.", "usage."];
+    let prefixes = ["input.encoding", "table.", "csv.", "value.", "usage.", "workbook.layout"];
     prefixes.iter().any(|prefix| code(failed).starts_with(prefix))
 }
 
@@ -183,8 +183,19 @@ const ADVICE: &[(&str, &str, &str)] = &[
     ),
     (
         "table.no_header",
-        "Under \"Reading options\", tick \"No header row\" or enter the rows above the header.",
-        "请在“读取选项”中说明没有列名，或列名上方有几行。",
+        "Under \"Reading options\", say whether the table has a header, or how many rows precede it.",
+        "请在“读取选项”中说明该表有无列名，或列名上方有几行。",
+    ),
+    (
+        "workbook.layout",
+        "A sheet seems to hold two tables. Under \"Reading options\", state the range of the one to \
+         read.",
+        "某个工作表中似有两张表。请在“读取选项”中指定要读取的区域。",
+    ),
+    (
+        "workbook.hidden",
+        "The workbook hides rows. Under \"Check the data\", decide whether they are read.",
+        "工作簿中有隐藏的行。请在“核对数据”中决定是否读取。",
     ),
     (
         "input.encoding",

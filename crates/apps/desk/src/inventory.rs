@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use maud::{Markup, html};
-use medveil_run::{notes_on_format, notes_on_hidden};
+use medveil_run::notes_on_format;
 use medveil_web::Look;
 
 use crate::{Visitor, failure, parts, reading, scan::Scan, steps, tools::Failed, work::Work};
@@ -10,7 +10,7 @@ use crate::{Visitor, failure, parts, reading, scan::Scan, steps, tools::Failed, 
 /// The size of the table at this position, and remarks on how it was read.
 pub(crate) fn table_facts(look: &Look, work: &Work, scan: &Scan, at: usize) -> Markup {
     let (table, source) = (&scan.tables[at], scan.sources.get(at));
-    let hidden = source.map(|source| notes_on_hidden(&source.hidden)).unwrap_or_default();
+    let hidden = source.map(|source| source.hidden.notes()).unwrap_or_default();
     html! {
         small {
             (parts::number(table.rows())) " "

@@ -44,6 +44,9 @@ pub struct RunArgs {
     /// CSV files have no header row; columns are called column1, column2, ...
     #[arg(long)]
     pub no_header: bool,
+    /// CSV files have a header row, even if its names look like data
+    #[arg(long, conflicts_with = "no_header")]
+    pub header: bool,
     /// Rows above the header of CSV files, such as titles [default: detected]
     #[arg(long, value_name = "N")]
     pub skip_rows: Option<u32>,
@@ -59,7 +62,9 @@ impl RunArgs {
         Hints {
             encoding: self.encoding,
             delimiter: self.delimiter,
-            header: self.no_header.then_some(false),
+            header: (self.header || self.no_header).then_some(self.header),
+            header_rows: self.header.then_some(1),
+            keeps_totals: false,
             skip_rows: self.skip_rows,
             dates: match self.date_order {
                 None => Order::Undeclared,
@@ -296,6 +301,10 @@ pub struct ReviewArgs {
     /// The name of the person who confirms, for the source dictionary
     #[arg(long, value_name = "NAME", requires = "schema")]
     pub by: Option<String>,
+    /// Overrule how a table is read or named, such as visits.header=yes. Settings: name, header,
+    /// skip-rows, range, delimiter, encoding, totals, sheet, hidden-rows, hidden-columns
+    #[arg(long, value_name = "TABLE.SETTING=VALUE", requires = "schema")]
+    pub layout: Vec<String>,
     /// Say where a variable is, or how it is written, such as visits.seen=date(year, month, day)
     #[arg(long = "where", value_name = "TABLE.NAME=PLACE", requires = "by")]
     pub places: Vec<String>,

@@ -64,6 +64,7 @@ const TEXTS: &[Texts] = &[
             ),
             ("delimiter", r"CSV 文件的分隔符，如 ';' 或 '\t' [默认：自动识别]"),
             ("no_header", "CSV 文件没有标题行；各列依次称为 column1、column2……"),
+            ("header", "CSV 文件有标题行，即使其中的列名看似数据"),
             ("skip_rows", "CSV 文件标题行之上的行数，如大标题 [默认：自动识别]"),
             (
                 "query",
@@ -144,6 +145,11 @@ const TEXTS: &[Texts] = &[
             ("schema", "保存回答的源数据字典；不存在则新建，否则改写"),
             ("needs", "研究的变量清单及各变量的精度；只需确认其中的变量"),
             ("by", "确认人的姓名；记入源数据字典"),
+            (
+                "layout",
+                "指定某表的读取方式或名称，如 visits.header=yes。可设置：name、header、skip-rows、\
+                 range、delimiter、encoding、totals、sheet、hidden-rows、hidden-columns",
+            ),
             ("places", "说明变量的位置或写法，如 visits.seen=date(year, month, day)"),
             ("patient", "确认某表及其患者：列名、through:列名、each-row 或 nobody"),
             ("join", "使 表.列 关联到另一列；`nothing` 表示不关联"),

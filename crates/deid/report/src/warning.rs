@@ -46,6 +46,7 @@ impl Warning {
         "row-unit",
         "changing-states",
         "cleaned-texts",
+        "hidden",
         "part-missing",
         "time-zone",
         "implied-ages",

@@ -26,10 +26,10 @@ use medveil_platform::private::StagedFile;
 use medveil_table::{Column, Counted, Distinct, Hidden, Recoded, Roles, Sought, Survey};
 use sha2::{Digest as _, Sha256};
 
-use crate::discovery::only;
+use crate::discovery::{Discovery, only};
 use crate::error::DatasetError;
 use crate::packing::{Output, Packing};
-use crate::source::{Source, SourceError, cache_heads, open};
+use crate::source::{Source, SourceError, cache_heads, open, single};
 
 /// The input and the requirements of a generalisation.
 pub struct Anonymization<'a> {
@@ -89,11 +89,16 @@ pub fn count_at(
     day: Date,
     job: &Job<'_>,
 ) -> Result<Table, DatasetError> {
-    let mut source = table_source(request.input)?;
+    let found = Discovery::as_stated(&[request.input.to_owned()], &Default::default())?;
+    let mut source = single(request.input, found.report_skipped())?;
+    source.table()?;
     cache_heads(std::slice::from_mut(&mut source), job);
     let job = &source.job(job);
     let columns = columns(&source, job)?;
-    let spelt = ResolvedColumns::new(request, &columns);
+    let mut spelt = ResolvedColumns::new(request, &columns);
+    source
+        .keep_hidden(&[request.quasi_identifiers, request.sensitive, request.kept].concat(), job)?;
+    spelt.drop_unnamed(source.hidden_headers(job)?);
     let request = &spelt.request(request);
     check_roles(request)?;
     let subject = subject.or(medveil_table::subject_of(&columns)).map(str::to_owned);
@@ -166,7 +171,8 @@ impl Table {
 
     /// What the steward should check about the way the table was read.
     pub fn warnings(&self) -> Vec<medveil_words::Words> {
-        crate::intake::parts::warnings(&self.source).map(|warning| warning.words).collect()
+        let parts = crate::intake::parts::warnings(&self.source).map(|warning| warning.words);
+        parts.chain(self.source.hidden.notes()).collect()
     }
 
     /// Whether the hierarchies span so many combinations of levels that a search needs a deadline.
@@ -333,6 +339,13 @@ impl ResolvedColumns {
             kept: all(request.kept),
             weights: request.weights.iter().map(|(name, weight)| (spelt(name), *weight)).collect(),
         }
+    }
+
+    /// Leaves out the hidden columns for which nobody has answered by giving them a role.
+    fn drop_unnamed(&mut self, mut hidden: Vec<String>) {
+        let named = [&self.quasi_identifiers, &self.sensitive, &self.dropped, &self.kept];
+        hidden.retain(|name| !named.iter().any(|names| names.contains(name)));
+        self.dropped.extend(hidden);
     }
 
     fn request<'a>(&'a self, request: &Anonymization<'a>) -> Anonymization<'a> {

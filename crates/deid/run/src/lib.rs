@@ -53,6 +53,7 @@ mod input_versions;
 mod intake;
 pub mod key_file;
 mod kinds;
+mod layouts;
 mod limits;
 mod linked;
 mod listing;
@@ -126,13 +127,16 @@ pub use intake::declared::{
 pub use intake::full_text::{Unsearched, read_full_text};
 pub use intake::known::open_known_list;
 pub use intake::parts::names::table_of_part;
+pub use layouts::hidden::Hidden;
+pub use layouts::names::name_all_tables;
+pub use layouts::{LayoutEditor, LayoutPlace};
 pub use linked::compare_patients;
 pub use losses::search::{ScannedInputs, find_losses, lost_images};
 pub use losses::{Loss, OpenLosses, accept_losses, require_accepted};
 pub use needs::files::format_name as name_in_needs;
 pub use note_files::NOTE_FILES;
 pub use note_names::{input_name, note_names};
-pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
+pub use notes::of_format as notes_on_format;
 pub use packing::UnpackError;
 pub use refusals::read_withdrawals;
 pub use registered::{import_delivery, note_registration};
@@ -143,9 +147,8 @@ pub use scan::{ExtractScan, Scanned, scan_extract};
 pub use setup::{Run, RunOptions, SetupError};
 pub use skipped::{Part, Skipped};
 pub use source::released as released_source;
-pub use source::{
-    Hidden, Source, SourceError, Sources, discover_plain, is_data, is_named_as_image,
-};
+pub use source::{Source, SourceError, Sources, discover_plain, is_data, is_named_as_image};
+pub use source_dictionary::MergedDictionary;
 pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
 pub use stage::{Stage, StageError};
 pub use studies::layout::group_images_by_patient;

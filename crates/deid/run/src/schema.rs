@@ -182,6 +182,14 @@ impl<'a> InputTables<'a> {
             }
         }
         self.fill_index(&mut indexer, schema, plan)?;
+
+        // Other files may name the patients of hidden rows.
+        for (source, job) in self.tables.iter().filter(|_| plan.is_some()) {
+            if let Some((whole, table)) = source.with_hidden_rows().zip(schema.table(&source.name))
+            {
+                index_identifiers(&mut indexer, plan, &[(table, &whole, job)])?;
+            }
+        }
         Ok(indexer)
     }
 

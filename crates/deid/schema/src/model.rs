@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::clinical::{ClinicalCodes, ClinicalRoles, EntryType, VariableClasses};
 use crate::evidence::Assessment;
 use crate::forms::Form;
+use crate::layout::StatedLayout;
 use crate::losses::AcceptedLoss;
 use crate::meaning::{Derivation, RowUnit, Stability};
 use crate::roles::{KnownAs, Role};
@@ -42,6 +43,12 @@ pub struct Table {
     /// The path in the release.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub file: String,
+    /// Its lasting name: its path in each release, without the extension.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// How it lies in its file.
+    #[serde(default, skip_serializing_if = "StatedLayout::is_empty")]
+    pub layout: StatedLayout,
     /// The known schema that the table follows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub standard: Option<String>,
@@ -370,9 +377,19 @@ impl Schema {
             let mut head = Table { columns: Vec::new(), ..table.clone() };
             let codes = inline_setting("codes", &std::mem::take(&mut head.codes));
             let parents = inline_setting("belongs-to", &std::mem::take(&mut head.belongs_to));
+            let layout = inline_setting("layout", &std::mem::take(&mut head.layout));
             let head = toml::to_string(&head).expect("a table has only strings and booleans");
             // It ends in the empty list of columns, which is reopened.
-            out.extend(["\n[[table]]\n", head.trim_end().trim_end_matches(']'), "\n"]);
+            let (settings, list) =
+                head.trim_end().rsplit_once('\n').unwrap_or(("", head.trim_end()));
+            out.extend([
+                "\n[[table]]\n",
+                settings,
+                "\n",
+                &layout,
+                list.trim_end_matches(']'),
+                "\n",
+            ]);
             for mut column in table.columns.iter().cloned() {
                 // A proposal that follows from the kind must not outlast a correction of the kind.
                 if !column.is_confirmed() && column.known_as == KnownAs::implied_by(column.kind) {
@@ -587,13 +604,13 @@ pub fn table_name(file: &str) -> &str {
 }
 
 /// The line of a setting that is a map, unless that is empty.
-fn inline_setting<T: Serialize>(name: &str, map: &BTreeMap<String, T>) -> String {
-    if map.is_empty() {
+fn inline_setting<T: Serialize + Default + PartialEq>(name: &str, map: &T) -> String {
+    if *map == T::default() {
         return String::new();
     }
     let mut line = format!("{name} = ");
     let written = map.serialize(toml::ser::ValueSerializer::new(&mut line));
-    written.expect("the map has only strings");
+    written.expect("the map has only strings and numbers");
     line + "\n"
 }
 

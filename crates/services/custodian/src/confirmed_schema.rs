@@ -19,21 +19,25 @@ use crate::reason::Reason;
 /// The code under which a release waits for a confirmed dictionary.
 pub(crate) const UNCONFIRMED: &str = "custodian.unconfirmed";
 
+/// The dictionary, and a text that changes with the layouts of the live source.
 #[derive(Default)]
-pub(crate) struct ConfirmedSchema(Schema);
+pub(crate) struct ConfirmedSchema(Schema, String);
 
 impl ConfirmedSchema {
+    /// The entries describe the registered copy. Its files keep their names, which the ledger binds.
     pub(crate) fn read(plans: &Path, label: Slug) -> Result<Self, Reason> {
-        match read_text(&plans.join(format!("schemas/{label}.toml")), MAX_TEXT_BYTES) {
-            Ok(text) => Schema::from_toml(&text).map(Self).map_err(invalid),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Self::default()),
-            Err(error) => Err(invalid(error)),
-        }
+        let dictionary = read_dictionary(plans, label)?;
+        let of_copy = |table: Table| Table { name: None, layout: table.layout.of_copy(), ..table };
+        let tables = dictionary.described_tables().into_iter().map(of_copy).collect();
+        let layouts = dictionary.tables().iter().filter(|table| !table.layout.is_empty());
+        let layouts = layouts.map(|table| json!([table.file, table.layout]).to_string()).collect();
+        Ok(Self(dictionary.with_tables(tables), layouts))
     }
 
     /// Text that changes with the schema; empty if there is none.
     pub(crate) fn stamp(&self) -> String {
         let tables = self.0.tables().iter().map(|table| json!(table).to_string());
+        let tables = tables.chain([self.1.clone()]);
         tables.chain(self.0.losses().iter().map(|loss| json!(loss).to_string())).collect()
     }
 
@@ -84,6 +88,15 @@ impl ConfirmedSchema {
             }
         }
         Ok(())
+    }
+}
+
+/// The file as the steward has written it; an empty dictionary if there is none.
+pub(crate) fn read_dictionary(plans: &Path, label: Slug) -> Result<Schema, Reason> {
+    match read_text(&plans.join(format!("schemas/{label}.toml")), MAX_TEXT_BYTES) {
+        Ok(text) => Schema::from_toml(&text).map_err(invalid),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Schema::default()),
+        Err(error) => Err(invalid(error)),
     }
 }
 

@@ -200,12 +200,13 @@ fn read(
         let advice = "repair them, or accept their loss with `medveil review --accept-loss`";
         return Err(Reason::Source { fault: format!("{}; {advice}", fault.details) }.into());
     }
-    let converted = Conversion { dataset, input: &input, sources, scratch }.all()?;
+    let dictionary = &crate::confirmed_schema::read_dictionary(&settings.plans, dataset.label)?;
+    let converted = Conversion { dataset, input: &input, sources, dictionary, scratch }.all()?;
     let input = converted.as_ref().map_or(input, |converted| converted.path().to_owned());
     let (inputs, job) = (std::slice::from_ref(&input), reading(&input, settings)?);
     // The leaves are discarded, so any key will do.
     let study = dataset_study(&MasterKey::from_bytes([0; 32]), dataset.label, dataset.hashes);
-    let found = fingerprint(inputs, &study, &job).map_err(unreadable)?;
+    let found = fingerprint(inputs, dictionary, &study, &job).map_err(unreadable)?;
     let inferred = found.schema(inputs, None, &job).map_err(unreadable)?;
     let corrections = Corrections::read(&settings.plans, dataset.label)?;
     let inferred = SchemaFile::parse(&corrections.apply(&inferred)?).unwrap_or_default();

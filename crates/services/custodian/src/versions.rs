@@ -24,6 +24,7 @@ use medveil_table::{Hints, Job};
 use crate::classes::corrections::Corrections;
 use crate::common_model;
 use crate::comparison::same_bytes;
+use crate::confirmed_schema::read_dictionary;
 use crate::conversion::{Conversion, is_partition};
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -208,10 +209,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
 
         let scratch = &self.settings.folder.clone();
+        let dictionary = &read_dictionary(&self.settings.plans, settings.label)?;
         let (tables, mapped);
         if let Some(mapping) = mapping {
             // The mapped tables are new, so the source itself must show that its export has ended.
-            let original = Conversion { dataset: settings, input, sources: &sources, scratch };
+            let original =
+                Conversion { dataset: settings, input, sources: &sources, dictionary, scratch };
             let listed = live_source::sources_text(&sources);
             let check = || base.as_ref().map_or(Ok(()), |_| self.check_quiet(&original, &listed));
             check()?;
@@ -221,7 +224,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.index_mapped_source((id, settings.label), (&source, &sources), accepted)?;
             (input, sources) = (tables.path(), live(tables.path())?);
         }
-        let source = &Conversion { dataset: settings, input, sources: &sources, scratch };
+        let source =
+            &Conversion { dataset: settings, input, sources: &sources, dictionary, scratch };
         let Some(registered) = &registered else {
             self.copy_converted(source, source.all()?.as_ref(), 1, None)?;
             return self.register(id, settings, 1).map(|()| None);
@@ -316,8 +320,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(());
         }
         let (copy, scratch) = (self.copy(settings, version), &self.settings.folder.clone());
-        let source =
-            Conversion { dataset: settings, input: &copy, sources: &live(&copy)?, scratch };
+        let source = Conversion {
+            dataset: settings,
+            input: &copy,
+            sources: &live(&copy)?,
+            dictionary: &Default::default(),
+            scratch,
+        };
         let Some(converted) = source.all()? else { return Ok(()) };
         self.begin_derived_version(settings, version + 1)?;
         self.copy_converted(&source, Some(&converted), version + 1, Some(&copy))?;
@@ -556,7 +565,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (_, study) = self.dataset(id)?;
         let inputs = [self.copy(settings, version)];
         let job = reading(&inputs[0], &self.settings)?;
-        let found = fingerprint(&inputs, &study, &job).map_err(unreadable)?;
+        let dictionary = read_dictionary(&self.settings.plans, settings.label)?;
+        let found = fingerprint(&inputs, &dictionary, &study, &job).map_err(unreadable)?;
         let default = if found.has_direct_identifiers() { 4 } else { 3 };
         let level = settings.level.or(Level::new(default)).expect("3 and 4 are levels");
         let schema = found.schema(&inputs, Some(&settings.patient), &job).map_err(unreadable)?;
@@ -585,7 +595,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (_, study) = self.dataset(id)?;
         let inputs = [self.copy(settings, version)];
         let job = reading(&inputs[0], &self.settings)?;
-        let found = fingerprint(&inputs, &study, &job).map_err(unreadable)?;
+        let dictionary = read_dictionary(&self.settings.plans, settings.label)?;
+        let found = fingerprint(&inputs, &dictionary, &study, &job).map_err(unreadable)?;
         if found.root != registered.root.0 {
             return Err(Reason::SourceChanged { file: settings.label.to_string() }.into());
         }

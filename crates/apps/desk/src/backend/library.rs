@@ -234,7 +234,7 @@ pub(crate) fn job(hints: Hints, cancelled: &AtomicBool) -> Job<'_> {
 }
 
 impl Input {
-    pub(super) fn resolved(&self) -> Vec<PathBuf> {
+    pub(crate) fn resolved(&self) -> Vec<PathBuf> {
         self.paths.iter().map(|path| self.base.join(path)).collect()
     }
 

@@ -6,6 +6,7 @@ mod answers;
 mod columns;
 mod details;
 mod exchange;
+mod layout;
 mod losses;
 mod meaning;
 mod row;
@@ -36,7 +37,8 @@ use crate::{
 };
 
 pub(super) fn routes() -> Router<Desk> {
-    let routes = tables::routes().merge(columns::routes()).merge(exchange::routes());
+    let routes =
+        tables::routes().merge(layout::routes()).merge(columns::routes()).merge(exchange::routes());
     routes
         .merge(meaning::routes())
         .merge(losses::routes())

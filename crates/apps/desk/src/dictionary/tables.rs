@@ -76,6 +76,7 @@ async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Response {
             )) }
         }
         (super::losses::panel(look, work, &scan))
+        (super::layout::hidden_parts(look, work, &scan))
         (inventory::other_files(look, &scan))
         (content)
     })
@@ -100,6 +101,7 @@ fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) 
                         @if let Some(at) = scan.tables.iter().position(|it| it.path == table.file) {
                             p { (inventory::table_facts(look, work, scan, at)) }
                         }
+                        (super::layout::summary(look, work, table))
                         (table_fields(look, sheet, at, typed))
                         (super::meaning::link(look, work, at))
                     }

@@ -56,14 +56,20 @@ impl Snapshot {
             if lost.contains(source.name.as_str()) {
                 continue;
             }
-            let path = write_source(source, &lost, copy.path(), &job)?;
+            let hidden = scanned.model.as_ref().map(|model| source.hidden_variables(model));
+            let path =
+                write_source(source, (&lost, &hidden.unwrap_or_default()), copy.path(), &job)?;
             self.input.progress.fetch_add(source.size, Ordering::Relaxed);
             let is_dated = date_order.is_some() && source.format == Format::Csv;
             // The scan has found the entries of a file that a later export renamed.
             let confirmed = scanned.model.as_ref().filter(|model| model.confirmed_by.is_some());
-            let table = corrected.table(&source.name).or(confirmed).cloned();
-            if let Some(mut table) = table.or_else(|| is_dated.then(Table::default)) {
+            let table = corrected.table(&source.name).filter(|it| !it.is_layout_only());
+            let table = table.or(confirmed).cloned();
+            if let Some(mut table) =
+                table.or_else(|| (is_dated || !source.layout.is_empty()).then(Table::default))
+            {
                 table.file = paths::with_slashes(path.strip_prefix(copy.path()).unwrap_or(&path));
+                table.layout = source.layout.of_copy();
                 table.date_order = date_order.filter(|_| is_dated);
                 tables.push(table);
             }
@@ -72,10 +78,10 @@ impl Snapshot {
     }
 }
 
-/// Returns the path of the copy.
+/// Returns the path of the copy, which lacks the `lost` images and the cells of `hidden` columns.
 fn write_source(
     source: &Source,
-    lost: &BTreeSet<&str>,
+    (lost, hidden): (&BTreeSet<&str>, &[usize]),
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<PathBuf, Failed> {
@@ -90,7 +96,7 @@ fn write_source(
     }
     if source.format == Format::Csv {
         let (path, file) = create(folder, source, "csv")?;
-        return write_csv(source, file, job).map(|()| path);
+        return write_csv(source, hidden, file, job).map(|()| path);
     }
     let own = Path::new(&source.name).extension().and_then(OsStr::to_str);
     // A document keeps its container.
@@ -112,10 +118,15 @@ fn create(folder: &Path, source: &Source, extension: &str) -> io::Result<(PathBu
 }
 
 /// Writes a table as the desk read it, so that the node needs no reading options.
-fn write_csv(source: &Source, file: File, job: &Job<'_>) -> Result<(), Failed> {
+fn write_csv(source: &Source, hidden: &[usize], file: File, job: &Job<'_>) -> Result<(), Failed> {
     let (mut out, mut written) = (BufWriter::new(file), Ok(()));
+    let mut emptied: &[usize] = &[];
     let read = source.read_rows(job, &mut |row| {
-        written = out.write_all(csv_line(row.iter().copied()).as_bytes());
+        let cells =
+            row.iter().enumerate().map(|(at, it)| if emptied.contains(&at) { "" } else { *it });
+        written = out.write_all(csv_line(cells).as_bytes());
+        // The first row is the header.
+        emptied = hidden;
         if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     });
     read.map_err(Failed::coded)?;

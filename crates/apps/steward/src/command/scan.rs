@@ -87,8 +87,7 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
         return console.json(&found);
     }
     for file in scanned {
-        let notes =
-            [dataset::notes_on_format(&file.format), dataset::notes_on_hidden(&file.hidden)];
+        let notes = [dataset::notes_on_format(&file.format), file.hidden.notes()];
         for note in notes.concat() {
             console.warn(format_args!("{}: {}", file.path, console.text(&note.en, &note.zh)));
         }

@@ -79,5 +79,5 @@ const USUAL_OPTIONS: &[(&str, &str)] = &[
 ];
 
 /// The shared options that all other commands leave out.
-const RARE_OPTIONS: &str = "threads memory max-record encoding delimiter no-header skip-rows \
-                            date-order time-zone save-extract after account-id no-wait";
+const RARE_OPTIONS: &str = "threads memory max-record encoding delimiter header no-header \
+                            skip-rows date-order time-zone save-extract after account-id no-wait";

@@ -13,6 +13,7 @@ mod home;
 mod identity;
 mod image_review;
 mod images;
+mod layouts;
 mod life;
 mod needs;
 mod notes;

@@ -29,6 +29,7 @@ use self::declared::FormatDeclaration;
 use self::entry::InputFile;
 pub(super) use self::entry::{head, quote_as_recorded};
 use crate::formats::{images, sheets};
+use crate::layouts::{Layouts, reading};
 use crate::source::{SourceError, Sources, UnreadableFile, holds_data, is_data, read_error};
 use crate::spool;
 use crate::spool::SpoolFile;
@@ -73,16 +74,41 @@ pub(super) enum Scope {
 /// Lists the data of `inputs`. A fault of a named file is an error. Faults of files in folders and
 /// archives are collected in [`Sources::unreadable`].
 pub(super) fn list(inputs: &[PathBuf], scope: Scope) -> Result<Sources, SourceError> {
-    list_as(inputs, scope, scope < Scope::ByName)
+    list_stated(inputs, scope, Layouts::default())
 }
 
-/// Like [`list`], with a choice to read tables [as they are stored](crate::Source::as_stored).
+/// Like [`list`], and reads each file as `layouts` state.
+pub(super) fn list_stated(
+    inputs: &[PathBuf],
+    scope: Scope,
+    layouts: Layouts,
+) -> Result<Sources, SourceError> {
+    list_as(inputs, scope, scope < Scope::ByName, layouts)
+}
+
+/// Lists what a run would find, and counts an input that it would refuse as unreadable.
+pub(super) fn list_leniently(inputs: &[PathBuf], layouts: Layouts) -> Sources {
+    let mut sources = Sources { layouts: layouts.into(), ..Sources::default() };
+    for input in inputs {
+        let (scope, rules) = (Scope::ByContent, &declared::rules(input));
+        let added =
+            Intake { scope, as_stored: false, rules, sources: &mut sources }.add_input(input);
+        if let Some(error) = added.err().filter(|_| input.is_file()) {
+            let name = readable(input.file_name().unwrap_or_default());
+            sources.unreadable.push(UnreadableFile { name, size: 0, error });
+        }
+    }
+    sources
+}
+
+/// The same, with a choice to read tables [as they are stored](crate::Source::as_stored).
 pub(super) fn list_as(
     inputs: &[PathBuf],
     scope: Scope,
     as_stored: bool,
+    layouts: Layouts,
 ) -> Result<Sources, SourceError> {
-    let mut sources = Sources::default();
+    let mut sources = Sources { layouts: layouts.into(), ..Sources::default() };
     for input in inputs {
         let rules = declared::rules(input);
         Intake { scope, as_stored, rules: &rules, sources: &mut sources }.add_input(input)?;
@@ -106,6 +132,7 @@ pub(super) fn list_as(
     }
     sources.skipped.sort();
     sources.sort()?;
+    reading::apply(&mut sources)?;
     Ok(sources)
 }
 
@@ -257,7 +284,7 @@ impl Intake<'_> {
         }
         if !self.as_stored {
             for table in parts::take_tables(root, &mut entries) {
-                self.sources.files.push(table.into_source()?);
+                self.sources.files.push(table.into_source(&self.sources.layouts)?);
             }
         } else if self.scope == Scope::ByContent {
             for table in parts::legacy::take_tables(root, &mut entries) {

@@ -11,13 +11,14 @@ use medveil_documents::DocumentError;
 use medveil_errors::{Coded, Message, message};
 use medveil_fhir::{FhirFileError, RecordFault};
 use medveil_hl7::{Fault, FileError};
-use medveil_schema::Table;
+use medveil_schema::{Schema, Table};
 
 use super::Loss;
 use super::names::NameSource;
 use crate::error::{DatasetError, is_malformed};
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, messages, texts};
+use crate::layouts::Layouts;
 use crate::request::Request;
 use crate::scan::{Scanned, scan_checked};
 use crate::source::{Source, SourceError, Sources, content};
@@ -150,12 +151,12 @@ pub struct ScannedInputs {
 /// A fault of a file that is named itself, or the first fault if no file can be read.
 pub(crate) fn scan_readable(
     inputs: &[PathBuf],
-    known: &[Table],
+    dictionary: &Schema,
     options: Options,
     job: &Job<'_>,
 ) -> Result<(Vec<Scanned>, ScannedInputs), DatasetError> {
-    let mut found = prepare::list(inputs, job.hints.delimiter, false)?;
-    let (mut unreadable, mut first_error) = (take_listed(&mut found, known), None);
+    let mut found = prepare::list(inputs, Layouts::new(dictionary), job.hints.delimiter, false)?;
+    let (mut unreadable, mut first_error) = (take_listed(&mut found, dictionary.tables()), None);
     let (mut files, mut sources) = (Vec::new(), Vec::new());
     for source in found.files {
         match scan_checked(&source, options, job) {

@@ -294,11 +294,17 @@ impl<'a> ReleaseWriter<'a> {
             self.columns.insert((column.finding.name.clone(), column.finding.kind));
             self.used_rules.extend(column.rule);
         }
-        let hidden = notes::of_hidden(&source.hidden);
+        // What stays behind needs attention until a person has answered for it.
+        let advice = source.advice_on_hidden();
+        let (hidden, settled) = match advice {
+            Some(_) => (source.hidden.notes(), Vec::new()),
+            None => (Vec::new(), source.hidden.notes()),
+        };
         let bound = &self.recoding.bound;
         let listed = bound.schema.extract.selection();
         let notes = notes::of_table(&source.name, &outcome, &bound.tables.shared, listed);
-        let all = [hidden.clone(), notes.clone()].concat();
+        let notes = [settled, notes].concat();
+        let all = advice.into_iter().chain(notes.clone()).collect();
         self.details.notes.insert(at, (source.name.clone(), all));
         let mut report = FileReport::of_table(&source.name, request.plan, &outcome);
         notices::excuse_unlisted(listed, &mut report);

@@ -130,8 +130,9 @@ pub(super) fn decide(
         variables::follow_places(&model, &mut inputs.sources.files);
         return Ok(SchemaDecision { model, ..SchemaDecision::default() });
     };
+    let described = given.map(|given| given.schema().described_tables());
     let dictionaries = (
-        given.map(|given| given.schema().tables()).unwrap_or_default(),
+        described.as_deref().unwrap_or_default(),
         inputs.record.map(|record| record.dictionary()).unwrap_or_default(),
     );
     let mut fitted =
@@ -158,6 +159,7 @@ pub(super) fn decide(
     model = model.with_proposed_meanings();
     if withholds {
         fitted.withhold_columns(request, sources, (&mut model, &mut findings), withheld)?;
+        model = crate::layouts::hidden::withhold(request, sources, model)?;
     }
     variables::follow_places(&model, &mut inputs.sources.files);
     Ok(SchemaDecision { model, findings, fitted })

@@ -324,6 +324,9 @@ impl<'a> Edit<'a> {
         let mut table =
             if is_decided { model.clone() } else { fitted.cloned().unwrap_or_default() };
         (table.file, table.keep_types) = (line.file.clone(), model.keep_types);
+        let is_named = line.is_named || table.confirmed_by.is_some();
+        table.name = line.lasting_name.clone().filter(|_| is_named);
+        table.layout = line.layout.clone();
         // Results and their reports are proposed together, and may be confirmed one by one.
         table.entries = model.entries;
         table.columns = model.columns.iter().enumerate().filter_map(column).collect();

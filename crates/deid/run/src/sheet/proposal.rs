@@ -9,6 +9,7 @@ use medveil_errors::Coded;
 use medveil_schema::{Clue, Column, Role, Table, table_name};
 use medveil_words::{Text, Words, words};
 
+use super::files::{HIDDEN, TableFiles};
 use super::lines::{self, Bulk, ColumnTraits};
 use super::open::{OpenColumns, Standing};
 use super::preview::ExamplePreview;
@@ -52,6 +53,7 @@ impl Sheet {
             sources,
             models: model.tables(),
             names: names(model.tables(), sources),
+            files: TableFiles::new(model.tables(), sources),
             samples: &samples,
             fitted: &fitted,
             open: OpenColumns::new(&model, &samples, &findings),
@@ -100,6 +102,7 @@ struct SheetProposer<'a> {
     models: &'a [Table],
     /// The file in the input, and the name on the sheet, of each of `models`.
     names: Vec<(String, String)>,
+    files: TableFiles<'a>,
     samples: &'a TableSamples,
     fitted: &'a FittedDictionary,
     open: OpenColumns<'a>,
@@ -117,17 +120,7 @@ impl<'a> SheetProposer<'a> {
                 "已确认但本次未导出：{zh}"
             ));
         }
-        let tables = self.models.iter().zip(&self.names);
-        let renamed =
-            tables.filter(|(model, (file, _))| table_name(&model.file) != table_name(file));
-        let renamed: Vec<String> = renamed.map(|(_, (file, _))| file.clone()).collect();
-        if !renamed.is_empty() {
-            let Words { en, zh } = list(&renamed, 12);
-            notes.push(words!(
-                "released under other names, because a number or name in theirs may identify: {en}",
-                "以下文件名中的数字或姓名可能识别个人，发布时将改名：{zh}"
-            ));
-        }
+        notes.extend(self.files.notes());
         let listed: BTreeSet<&str> = self.names.iter().map(|(file, _)| file.as_str()).collect();
         let others = self.sources.iter().map(Source::input_name).filter(|it| !listed.contains(it));
         let others: Vec<String> = others.map(str::to_owned).collect();
@@ -159,7 +152,11 @@ impl<'a> SheetProposer<'a> {
             .is_some_and(|found| found.evidence.contains(&Clue::SeveralSites));
         let inputs = link.iter().flat_map(|link| &examples[*link]);
         let status = status(self.fitted.unseen_tables.get(&file), &model.confirmed_by);
+        let source = self.files.source(at);
         TableLine {
+            lasting_name: self.files.lasting_name(&file),
+            is_named: source.is_some_and(|source| source.stated_name.is_some()),
+            layout: source.map(|source| source.layout.clone()).unwrap_or_default(),
             is_listed: self.listed.has_table(&model.file),
             patient: Patient::new(model),
             series: series::folder(model, &file),
@@ -220,7 +217,8 @@ impl<'a> SheetProposer<'a> {
             self.open.standing((table, place.1), &handling, status.is_confirmed());
         let aspects = Aspect::ALL.into_iter().filter(|it| *it != Aspect::Leaves || !needs_answer);
         let evidence = objection.cloned().or(doubt.map(|doubt| doubt.in_input(self.sources)));
-        let treatment = treatment(&handling, &examples);
+        let is_hidden = self.files.is_hidden(place);
+        let treatment = if is_hidden { HIDDEN.into() } else { treatment(&handling, &examples) };
         let entry = Entry {
             id: self.id(place),
             header: model.name.clone(),
@@ -251,6 +249,7 @@ impl<'a> SheetProposer<'a> {
         );
         // A line in bulk would hide where a variable is, and what it gives away.
         let is_plain = !entry.is_derived()
+            && !is_hidden
             && !model.roles.contains(&Role::Group)
             && location(model).is_none()
             && table.date_with_part(model).is_none();

@@ -43,6 +43,7 @@ mod schema;
 mod staging;
 mod terms;
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -67,6 +68,7 @@ use self::schema::{FollowedChoices, RecordFollower};
 use crate::check::{CheckFindings, TableSamples};
 use crate::error::DatasetError;
 use crate::key_file;
+use crate::layouts::RecordedInputs;
 use crate::request::{Request, RunOutcome};
 use crate::schema::InputTables;
 use crate::source::Source;
@@ -153,6 +155,12 @@ impl StudyRecord {
     /// The source dictionary that the study's releases have followed.
     pub(crate) fn dictionary(&self) -> &[Table] {
         &self.record.dictionary
+    }
+
+    /// The statements that the study's releases have followed, and the names of their tables.
+    pub(crate) fn inputs(self) -> (RecordedInputs, BTreeSet<String>) {
+        let names = self.record.delivered_names();
+        (self.record.inputs, names)
     }
 
     pub(crate) fn remember(&self, dictionary: Vec<Table>) {

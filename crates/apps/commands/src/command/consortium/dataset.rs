@@ -253,6 +253,7 @@ pub fn fingerprint(inputs: &[PathBuf], label: Slug, key: &MasterKey) -> Result<O
         max_record: 4 << 20,
         encoding: None,
         delimiter: None,
+        header: false,
         no_header: false,
         skip_rows: None,
         date_order: None,
@@ -269,8 +270,12 @@ fn read(
     study: &Study,
     job: &Job<'_>,
 ) -> Result<(Fingerprint, String), DatasetError> {
-    let converted =
-        Converted::new(inputs, label.as_str(), &BTreeSet::new(), &std::env::temp_dir())?;
+    let converted = Converted::new(
+        inputs,
+        (label.as_str(), &Default::default()),
+        &BTreeSet::new(),
+        &std::env::temp_dir(),
+    )?;
     let folder = converted.as_ref().map(|converted| [converted.path().to_owned()]);
     read_unconverted(folder.as_ref().map_or(inputs, |folder| folder), study, job)
 }
@@ -280,7 +285,7 @@ fn read_unconverted(
     study: &Study,
     job: &Job<'_>,
 ) -> Result<(Fingerprint, String), DatasetError> {
-    let found = dataset::fingerprint(inputs, study, job)?;
+    let found = dataset::fingerprint(inputs, &Default::default(), study, job)?;
     let schema = found.schema(inputs, None, job)?;
     Ok((found, schema))
 }
