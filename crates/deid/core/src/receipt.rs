@@ -43,7 +43,7 @@ pub const FORMAT: &str = "medveil-receipt-v1";
 ///
 /// A change to any result, even a correction, needs a new name: raise its last number. A release of
 /// another engine is never called false because this one comes to another result.
-pub const ENGINE: &str = "medveil 0.5.0-1";
+pub const ENGINE: &str = "medveil 0.5.0-2";
 
 /// Whether this program gives the same results as `engine`. On a ledger, the name is a slug, with
 /// hyphens for spaces and points.
