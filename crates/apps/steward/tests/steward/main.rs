@@ -26,6 +26,7 @@ mod refusal_model;
 mod reports;
 #[cfg(target_os = "linux")]
 mod resources;
+mod selection;
 mod sheets;
 mod stored;
 mod tampering;

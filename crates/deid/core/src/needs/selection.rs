@@ -135,8 +135,12 @@ impl<'a> ListedTable<'a> {
             // A release's schema lacks the items that follow their host, so they select nothing.
             let is_needed = !column.follows_host()
                 && needs.variables().any(|(name, _)| Fit::in_table(name, table, column).is_some());
-            if is_needed || excludes_records(plan, table, column) {
+            if is_needed {
                 listed.columns.insert(at);
+            }
+            // The table must be read, or the records of patients who objected would be released.
+            if plan.filters_in_table(&table.file, &column.name, column.kind).next().is_some() {
+                listed.columns.extend(listed.link());
             }
         }
         let whole = listed.columns.clone();
@@ -271,13 +275,6 @@ fn add_keys(tables: &mut [ListedTable<'_>]) {
         listed.columns.extend((0..table.columns.len()).filter(joins).chain(link));
         listed.add_companions();
     }
-}
-
-/// Such a column must be read, or the records of patients who objected would be released.
-fn excludes_records(plan: &Plan, table: &Table, column: &Column) -> bool {
-    let rule = plan.rule_in_table(&table.file, &column.name, column.kind);
-    let action = rule.map(|rule| &plan.rules[rule].action);
-    action.is_some_and(|action| action.drops_records() && !action.method().change.is_token())
 }
 
 /// The column that names the items whose values stand in `values`.

@@ -101,8 +101,7 @@ impl FittedDictionary {
                     || self.unseen_columns.contains_key(&(file.to_owned(), column.name.clone()))
                 {
                     let name = model.tables()[at].qualify(&column.name);
-                    let rule = request.plan.rule_in_table(&source.name, &column.name, column.kind);
-                    if rule.is_some_and(|rule| request.plan.rules[rule].action.drops_records()) {
+                    if request.plan.drops_rows_by(&source.name, &column.name, column.kind) {
                         return Err(may_drop_records(&name));
                     }
                     (column.remove, column.confirmed_by) = (true, None);
