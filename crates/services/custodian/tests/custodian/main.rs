@@ -20,6 +20,7 @@ mod classes;
 mod common_model;
 mod consent_profiles;
 mod crashes;
+mod credentials;
 mod databases;
 mod dictionaries;
 mod disclosure;
