@@ -211,6 +211,7 @@ task("21b", "a stolen key is reported and replaced", async ({ actAs, unique }) =
 task(22, "an operator checks health, backups and failed releases", async ({ actAs, unique }) => {
   const label = `risk-${unique}`;
   approved(label, 0.001);
+  ok(`node recovery-key --dir hospital-5 --out ${SCRATCH}/${label}.key`);
   const backup = `node backup --dir hospital-5 --out ${SCRATCH}/${label}`;
   ok(backup);
   assert.notEqual(run(backup).status, 0);
