@@ -79,18 +79,24 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
         console.report(roster.report());
     }
     let mut explanation = begin_explanation(args)?;
-    let mut steward_files = StewardFiles::new(args, console.language());
+    let mut steward_files = StewardFiles::default();
     let cancelled = interruptible();
     let bar = console.stages(total_size(&args.inputs), STAGES);
     let progress = |bytes| bar.inc(bytes);
     let target = args.into.as_deref().map(database::open).transpose()?;
-    let mut deliver = |outcome: &RunOutcome, folder: &Path| {
+    let mut deliver = |outcome: &RunOutcome, stage: &mut Stage| {
         let receipt = &outcome.released.receipt;
-        if let Some((explanation, decisions)) = explanation.as_mut().zip(decisions.as_ref()) {
+        if let Some((mut explanation, decisions)) = explanation.take().zip(decisions.as_ref()) {
             explanation.add_run(decisions, receipt).map_err(|error| error.to_message())?;
+            explanation.add_to(stage).map_err(|error| error.to_message())?;
         }
         let sheet = image_review::sheet(plan, study, console.language());
-        steward_files.reserve(&outcome.document(study), sheet)?;
+        let document = outcome.document(study);
+        steward_files = StewardFiles::stage(stage, args, &document, sheet, console.language())
+            .map_err(|error| error.to_message())?;
+
+        // What goes to a database or a pipe cannot be taken back, so all files have their room now.
+        let folder = stage.path();
         if args.by_patient {
             dataset::group_images_by_patient(receipt, folder).map_err(|error| {
                 message!(error, "--by-patient: {error}", "--by-patient：{error}")
@@ -130,8 +136,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
     };
     let (document, delivery) = (outcome.document(study), outcome.delivery_counts());
     let released = outcome.released;
-    explanation.map(Explanation::finish).transpose()?;
-    let (steward, sheet) = steward_files.write(&document)?;
+    let StewardFiles { report: steward, sheet } = steward_files;
     let (receipt, figures) = (&released.receipt, &released.figures);
     if args.json {
         return console.json(&json!({

@@ -13,6 +13,8 @@ mod home;
 mod identity;
 mod image_review;
 mod images;
+#[cfg(unix)]
+mod kills;
 mod life;
 mod needs;
 mod notes;

@@ -45,7 +45,7 @@ fn decisions_about_notes_are_explained_without_their_words_unless_asked() {
     });
     assert_eq!((first, why.lines().count()), (expected, 2));
     assert!(why.is_ascii() && !why.contains("1381"), "{why}");
-    assert!(run(&["why.jsonl"]).stderr.contains("`why.jsonl`: it exists"));
+    assert!(run(&["why.jsonl"]).stderr.contains("why.jsonl: cannot write: exists"));
     assert_eq!(run(&["why.jsonl", "--quote", "--overwrite"]).code, Some(0));
     assert!(home.text("why.jsonl").contains("冷清秋"));
     #[cfg(unix)]

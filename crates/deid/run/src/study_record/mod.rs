@@ -18,7 +18,7 @@
 //! | `matching` | finds a release's tables and keys in the record |
 //! | `schema`, `digits` | applies the record to a new schema; leading zeros |
 //! | `common_days` | the days that must not be shifted, however few patients have them |
-//! | `migration`, `plain_keys`, `last_release` | continue the studies of earlier programs |
+//! | `migration`, `plain_keys`, `last_release`, `killed_delivery` | continue older studies |
 //! | `differences` | says where a release does not join the earlier ones |
 
 mod choices;
@@ -28,6 +28,7 @@ mod differences;
 mod digits;
 mod file;
 mod history;
+mod killed_delivery;
 mod last_release;
 mod loading;
 mod matching;

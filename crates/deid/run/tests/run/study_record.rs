@@ -536,7 +536,7 @@ fn failed_runs_and_trials_record_nothing() {
     let (inputs, cancelled) = (hospital.write("a", &[labs()]), AtomicBool::new(false));
     let run = Run::new(plan(PLAN), hospital.options()).unwrap();
     let (request, job) = (run.request(&inputs, Language::En).unwrap(), runs::job(&cancelled));
-    let refuse = &mut |_: &_, _: &_| Err(Message::verbatim("no"));
+    let refuse = &mut |_: &_, _: &mut _| Err(Message::verbatim("no"));
     assert!(deidentify_and_approve(&request, &hospital.path("a"), false, &job, refuse).is_err());
     assert!(!hospital.path("key.studies").exists());
 

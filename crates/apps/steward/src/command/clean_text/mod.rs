@@ -45,7 +45,8 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let others: Vec<&PathBuf> = args.inputs.iter().chain(&args.known).chain([&args.out]).collect();
     let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     let mut explanation = args.explain.as_deref().map(begin).transpose()?;
-    let stage = Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
+    let mut stage =
+        Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
     let mut summary = Summary { skipped, ..Summary::default() };
     let interrupted = crate::signals::interruptible();
     for note in &notes {
@@ -80,7 +81,7 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     if summary.files == 0 {
         return Err(Failure::unusable(console.text("no note can be read", "没有可读取的文书")));
     }
-    explanation.map(Explanation::finish).transpose()?;
+    explanation.map(|explanation| explanation.add_to(&mut stage)).transpose()?;
     stage.publish().map_err(Failure::unusable)?;
     print(&summary, args, console)
 }
