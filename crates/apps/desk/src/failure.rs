@@ -3,11 +3,12 @@
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use medveil_errors::message;
+use medveil_run::temporary::PREFIX;
 use medveil_web::Look;
 use medveil_web::page::Page;
 use medveil_words::Text;
 
-use super::{tools::Failed, work::PRIVATE};
+use super::tools::Failed;
 use crate::{site::SITE, withdrawals::HELD};
 
 /// A failure that is shown as a page.
@@ -88,13 +89,13 @@ pub(crate) fn details(look: &Look, failed: &Failed) -> Markup {
 
 /// The message with the names of private files, but not their folders, which tell people nothing.
 pub(crate) fn without_folders(message: &str) -> String {
-    let name = |word: &str| match word.contains(PRIVATE) {
+    let name = |word: &str| match word.contains(PREFIX) {
         true => word.rsplit(std::path::is_separator).next().unwrap_or_default().to_owned(),
         false => word.to_owned(),
     };
     // The temporary folder may have spaces, as in a user's name.
     let message =
-        message.replace(&*tempfile::env::temp_dir().join(PRIVATE).to_string_lossy(), PRIVATE);
+        message.replace(&*tempfile::env::temp_dir().join(PREFIX).to_string_lossy(), PREFIX);
     message.split_inclusive([' ', '\n', '：']).map(name).collect()
 }
 
@@ -280,7 +281,7 @@ mod tests {
 
     #[test]
     fn private_folders_are_not_shown() {
-        let message = "/tmp/medveil-desk-x/out/plan.toml: line 2\n/data/v.csv: row 1";
+        let message = "/tmp/.medveil-x.partial/files/out/plan.toml: line 2\n/data/v.csv: row 1";
         assert_eq!(without_folders(message), "plan.toml: line 2\n/data/v.csv: row 1");
     }
 }

@@ -13,7 +13,7 @@ use crate::{
     backend::{Deid, REFUSED_REPORT, SETTINGS, STEWARD_REPORT},
     draft::Draft,
     failure::FailurePage,
-    files::{Item, links, list, report, send_all, send_one},
+    files::{Item, links, list, report, send_all, send_one, send_sealed},
     form::{self, Fields},
     job::PAGE_TIMEOUT,
     needs, outcome,
@@ -305,7 +305,7 @@ async fn document(
         }
         ("settings", Some(_)) => {
             let files = list(&run.path(SETTINGS));
-            return send_all(files, run.path("settings.zip")).await.map_err(failure);
+            return send_sealed(&files, "settings.zip").map_err(failure);
         }
         _ => return Err(gone()),
     };

@@ -14,6 +14,7 @@ use std::{
 use medveil_deid_core::{image_review::PendingImage, needs::UnmetNeed};
 use medveil_errors::phrase;
 use medveil_words::Language;
+use zeroize::Zeroizing;
 
 use crate::{
     backend::{self, Deid, Input, SETTINGS, TRIAL_CHOICES, library},
@@ -63,6 +64,8 @@ pub(crate) struct Output {
     pub(crate) figures: Figures,
     pub(crate) removals: Vec<Removal>,
     pub(crate) differences: Option<Differences>,
+    /// Empty unless the run was asked to list its pseudonyms.
+    pub(crate) crosswalk: Zeroizing<Vec<u8>>,
     /// Covered or withheld images without a decision.
     pub(crate) images: Vec<Arc<PendingImage>>,
     /// The number of further such images.

@@ -127,6 +127,8 @@ impl Tools for Program {
             .stdin(Stdio::null())
             .kill_on_drop(true);
         Box::pin(async move {
+            // It may have to read the uploads.
+            medveil_scratch::share_temporary_key(command.as_std_mut())?;
             let output = command.output().await?;
             if output.status.success() {
                 return Ok(String::from_utf8_lossy(&output.stdout).into_owned());

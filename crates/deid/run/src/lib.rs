@@ -39,6 +39,7 @@ mod columns;
 mod commit;
 mod compare;
 mod consequences;
+pub mod copies;
 mod deidentify;
 mod dictionary;
 mod discovery;

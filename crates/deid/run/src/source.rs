@@ -613,7 +613,7 @@ fn is_cda(path: &Path) -> bool {
     let is_document = |head: Vec<u8>| Container::detect("", &head) == Some(Container::Cda);
     ends_in(path, &["xml"])
         && path.is_file()
-        && File::open(path).and_then(intake::head).is_ok_and(is_document)
+        && Content::open(path).and_then(intake::head).is_ok_and(is_document)
 }
 
 /// Opens the files of a table in parts, in order.

@@ -38,10 +38,21 @@ impl PrivateFolder {
     /// It cannot be made.
     pub fn new_in(parent: &Path) -> io::Result<Self> {
         remove_stale(parent);
+        // Until it is locked, another process may take it for abandoned.
+        for _ in 1..ATTEMPTS {
+            match Self::create_in(parent) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                created => return created,
+            }
+        }
+        Self::create_in(parent)
+    }
+
+    fn create_in(parent: &Path) -> io::Result<Self> {
         let mut open = open_folders();
         let outer = TempFolder::new_in(&std::path::absolute(parent)?, PREFIX, SUFFIX)?;
         // Another process must never find the lock file free, so it gets its name once locked.
-        let unnamed = outer.path().join("new-lock");
+        let unnamed = outer.path().join(NEW_LOCK);
         let lock = File::create(&unnamed)?;
         if lock.try_lock().is_ok() {
             fs::rename(&unnamed, outer.path().join(LOCK))?;
@@ -104,13 +115,25 @@ fn remove(outer: &Path, lock: Option<File>) -> io::Result<()> {
 /// Removes the folders that dead processes have left in `parent`. If one was killed while it
 /// published its files, these are first made complete or taken back.
 pub fn remove_stale(parent: &Path) {
-    for folder in folders_in(parent).filter(|folder| is_stale(folder)) {
+    for folder in folders_in(parent) {
+        if !is_stale(&folder) {
+            remove_unfinished(&folder);
+            continue;
+        }
         // The folder may hold the only copy of a file that its commit has replaced.
         let Ok(others) = commit::settle(&folder) else { continue };
         let others = others.into_iter().filter(|other| is_private_folder(other) && is_stale(other));
         for stale in others.chain([folder]) {
             let _ = fs::remove_dir_all(stale);
         }
+    }
+}
+
+/// Removes a folder whose process has got no further than creating it.
+fn remove_unfinished(folder: &Path) {
+    if !folder.join(LOCK).exists() && !folder.join(FILES).exists() {
+        let _ = fs::remove_file(folder.join(NEW_LOCK));
+        let _ = fs::remove_dir(folder);
     }
 }
 
@@ -138,10 +161,13 @@ fn is_stale(folder: &Path) -> bool {
     }
 }
 
-const PREFIX: &str = ".medveil-";
+/// The beginning of the names of private folders.
+pub const PREFIX: &str = ".medveil-";
 const SUFFIX: &str = ".partial";
 const FILES: &str = "files";
 const LOCK: &str = "lock";
+const NEW_LOCK: &str = "new-lock";
+const ATTEMPTS: usize = 8;
 /// Earlier versions kept raw images and the desk's uploads in folders of these names.
 const OLD_PREFIXES: [&str; 2] = ["medveil-images-", "medveil-desk-"];
 /// Earlier versions and some file systems have no lock. No run takes this long.
@@ -167,17 +193,17 @@ mod tests {
     fn only_folders_of_dead_processes_are_removed() {
         let parent = tempfile::tempdir().unwrap();
         let running = PrivateFolder::new_in(parent.path()).unwrap();
-        let [dead, unlocked, foreign] =
-            [".medveil-a.partial", ".medveil-b.partial", "mine.partial"]
+        let [dead, unlocked, unfinished, foreign] =
+            [".medveil-a.partial", ".medveil-b.partial", ".medveil-c.partial", "mine.partial"]
                 .map(|name| parent.path().join(name));
-        for folder in [&dead, &unlocked, &foreign] {
-            fs::create_dir(folder).unwrap();
+        for folder in [&dead, &unlocked.join(FILES), &unfinished, &foreign] {
+            fs::create_dir_all(folder).unwrap();
         }
         for folder in [&dead, &foreign] {
             File::create(folder.join(LOCK)).unwrap();
         }
         PrivateFolder::new_in(parent.path()).unwrap();
-        assert!(!dead.exists());
+        assert!(!dead.exists() && !unfinished.exists());
         assert!(running.path().exists() && unlocked.exists() && foreign.exists());
     }
 }

@@ -103,6 +103,7 @@ mod comparison;
 mod completion;
 mod confirmed_schema;
 mod conversion;
+mod copies;
 pub mod credential_records;
 mod custodian;
 mod database_source;

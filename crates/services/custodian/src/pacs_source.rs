@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_dicomweb::{Pacs, PacsError};
 use medveil_ledger::Digest;
+use medveil_scratch::Storage;
 
 use crate::database_source::period;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -29,6 +30,7 @@ pub(crate) fn retrieve(
     let fault = |error| fault(source, folder, error);
     let never = AtomicBool::new(false);
     let pacs = Pacs::open(&source.address, MAX_IMAGE as u64, &never).map_err(fault)?;
+    let pacs = pacs.with_storage(Storage::Temporary);
     let studies = pacs.studies().map_err(fault)?;
     if studies.is_empty() {
         let fault = format!("{}: the search finds no study", source.address);

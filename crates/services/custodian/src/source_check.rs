@@ -151,7 +151,7 @@ pub fn latest_copy(settings: &Settings, label: Slug) -> Option<PathBuf> {
     let numbered = copies
         .flatten()
         .filter_map(|copy| Some((copy.file_name().to_str()?.parse::<u64>().ok()?, copy.path())));
-    numbered.max().map(|(_, path)| path)
+    numbered.max().map(|(_, path)| path).inspect(|path| medveil_run::copies::unlock(path))
 }
 
 /// Lets the custodian register an export despite its `fault`, as [`registration`] gives it. Returns

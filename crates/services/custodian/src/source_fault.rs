@@ -1,9 +1,10 @@
 //! The reasons why the latest export of a source is not in use.
 
 use std::collections::BTreeSet;
-use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
+
+use medveil_scratch::Content;
 
 use crate::changes::{Snapshot, TableSize, display_name, file_at, has_lines};
 use crate::classes::columns::classify;
@@ -107,7 +108,7 @@ fn is_cut_off(old: Snapshot<'_>, new: Snapshot<'_>, file: &SchemaFile) -> bool {
 
 fn ends_with_line_break(path: &Path) -> bool {
     let mut last = [0];
-    let read = File::open(path).and_then(|mut file| {
+    let read = Content::open(path).and_then(|mut file| {
         file.seek(SeekFrom::End(-1))?;
         file.read_exact(&mut last)
     });

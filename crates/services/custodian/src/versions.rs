@@ -4,7 +4,6 @@
 //! A source whose listing has changed is an [export](crate::exports), which may become the next
 //! version. A version that somebody else has registered is copied from the source, if it matches.
 
-use std::fs::File;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
@@ -25,6 +24,7 @@ use crate::classes::corrections::Corrections;
 use crate::common_model;
 use crate::comparison::same_bytes;
 use crate::conversion::{Conversion, is_partition};
+use crate::copies;
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::exports::{Export, acceptance, acceptance_file};
@@ -186,6 +186,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let base = self.store.versions(settings.label)?.pop();
         let folder = live_source::copy_folder(&self.settings.folder, settings.label);
         let before = base.as_ref().map(|(version, ..)| self.copy(settings, *version));
+        let is_locked = before.as_deref().is_some_and(copies::is_locked);
+        let before = before.filter(|_| !is_locked);
         let (buckets, before) = (&self.settings.buckets, before.as_deref());
         let (mut sources, losses) =
             self.live_sources.files(settings, listing, buckets, before, &folder)?;
@@ -216,8 +218,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.copy_converted(source, source.all()?.as_ref(), 1, None)?;
             return self.register(id, settings, 1).map(|()| None);
         };
+        // A copy under another key is of no use. It is kept, since that key may return.
+        let base = base.filter(|_| !is_locked);
         if base.as_ref().is_none_or(|(copied, ..)| *copied < registered.version) {
-            match self.adopt_source(id, source, registered) {
+            let adopted = match is_locked && copied == registered.version {
+                true => Err(Reason::SourceChanged { file: settings.label.to_string() }.into()),
+                false => self.adopt_source(id, source, registered),
+            };
+            match adopted {
                 Err(JobError::Reason(Reason::SourceChanged { .. })) if base.is_some() => {}
                 // Without any copy, the key may be the wrong one, so the steward must decide.
                 Err(JobError::Reason(changed @ Reason::SourceChanged { .. }))
@@ -378,6 +386,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let partial = to.with_extension("partial");
         remove(&partial)?;
         make_private(&partial)?;
+        let storage = self.storage(settings)?;
         let take = |from: &Path, name: &str| {
             let to = partial.join(name);
             // The folder of the copy is private, and with it all that is below.
@@ -387,12 +396,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             {
                 return images::link(&known, &to);
             }
-            match settings.path.local() {
-                Some(_) => std::fs::copy(from, &to).map(drop),
-                // These files were written for this purpose, and nobody changes them.
-                None => images::link(from, &to),
-            }?;
-            File::open(&to)?.sync_all()
+            storage.copy(from, &to)?.sync_all()
         };
         for source in sources.iter().filter(|source| !source.format.is_folder()) {
             take(&source.path, &source.name).map_err(source_file_fault(source))?;
@@ -513,6 +517,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             && let Some(registered) =
                 crate::ledger::version::<Registered>(&self.ledger, &id, version)?
         {
+            self.seal_copies(settings, &self.copy(settings, version))?;
             let fingerprint = &registered.value.fingerprint;
             let Some(schema) = self.matching_schema(id, settings, version, fingerprint)? else {
                 let label = settings.label;

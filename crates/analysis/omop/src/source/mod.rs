@@ -125,11 +125,10 @@ pub(crate) struct Input {
 }
 
 impl Input {
-    /// Opens a source. `scratch` is a private folder for the temporary database.
+    /// Opens a source.
     pub(crate) fn open(
         inputs: &[PathBuf],
         mapping: &Mapping,
-        scratch: &Path,
         job: &Job<'_>,
     ) -> Result<Input, Message> {
         let mut files = Discovery::new(inputs).map_err(|it| it.to_message())?.report_skipped();
@@ -138,7 +137,7 @@ impl Input {
         let is_hl7 = |file: &mut Source| mapping.hl7 && file.format == Format::Hl7;
         let messages = Vec::from_iter(files.extract_if(.., is_hl7));
         let has_resources = !resources.is_empty() || !messages.is_empty();
-        let database = Database::new(scratch, mapping.decimal_mark())?;
+        let database = Database::new(mapping.decimal_mark())?;
         let (readings, read, guarded, dictionary, unread, unclear, accounts) = Default::default();
         let vocabulary =
             mapping.vocabulary.clone().or_else(|| own_vocabulary(&files, mapping, job));

@@ -114,3 +114,81 @@ fn a_killed_review_leaves_no_name() {
         assert_eq!(files_with_name(&home.path("")), [] as [PathBuf; 0]);
     }
 }
+
+#[cfg(feature = "desk")]
+mod desk {
+    use std::io::{BufRead as _, BufReader, Write as _};
+    use std::net::TcpStream;
+
+    use super::*;
+
+    struct Desk {
+        process: Child,
+        host: String,
+        cookie: String,
+    }
+
+    impl Desk {
+        fn start(home: &Home) -> Desk {
+            let mut command = home.command(&["desk", "--home", "own"]);
+            command.env("TMPDIR", home.path("tmp")).stdout(Stdio::piped()).stderr(Stdio::null());
+            let (mut process, mut address) = (command.spawn().unwrap(), String::new());
+            BufReader::new(process.stdout.take().unwrap()).read_line(&mut address).unwrap();
+            let address = address.trim().strip_prefix("http://").unwrap();
+            let (host, token) = address.split_once("/enter/").unwrap();
+            let cookie = format!("medveil-desk-{}={token}", host.split_once(':').unwrap().1);
+            Desk { process, host: host.to_owned(), cookie }
+        }
+
+        fn ask(&self, request: &str, form: &str) -> String {
+            let Desk { host, cookie, .. } = self;
+            let mut stream = TcpStream::connect(host).unwrap();
+            write!(
+                stream,
+                "{request} HTTP/1.1\r\nHost: {host}\r\nOrigin: http://{host}\r\n\
+                 Cookie: {cookie}\r\nConnection: close\r\nContent-Length: {}\r\n\
+                 Content-Type: multipart/form-data; boundary=b\r\n\r\n{form}",
+                form.len()
+            )
+            .unwrap();
+            std::io::read_to_string(stream).unwrap()
+        }
+
+        /// Waits until the desk has read the table and shows its rows.
+        fn assert_shows_rows(&self, work: &str) {
+            let has_rows = |_| {
+                std::thread::sleep(std::time::Duration::from_millis(100));
+                self.ask(&format!("GET {work}/rows/0"), "").contains(PLANTED)
+            };
+            assert!((0..300).any(has_rows));
+        }
+    }
+
+    impl Drop for Desk {
+        fn drop(&mut self) {
+            let _ = self.process.kill().and_then(|()| self.process.wait());
+        }
+    }
+
+    #[test]
+    fn a_killed_desk_leaves_no_name_and_goes_on_with_the_copy_that_it_has_kept() {
+        let home = hospital();
+        let part = "--b\r\nContent-Disposition: form-data; name=";
+        let form = format!(
+            "{part}\"keep-files\"\r\n\r\non\r\n\
+             {part}\"file\"; filename=\"a.csv\"\r\n\r\npatient_id,name\nP1,Ada {PLANTED}\nP2,Bo Li\n\
+             \r\n--b--\r\n"
+        );
+        let desk = Desk::start(&home);
+        let answer = desk.ask("POST /files", &form);
+        let work = answer.lines().find_map(|line| line.strip_prefix("location: ")).unwrap();
+        desk.assert_shows_rows(work);
+        drop(desk);
+        assert_eq!(files_with_name(&home.path("")), [] as [PathBuf; 0]);
+
+        let left = names(&home.path("tmp"));
+        let desk = Desk::start(&home);
+        desk.assert_shows_rows(work);
+        assert!(!left.is_empty() && left.iter().all(|name| !home.path("tmp").join(name).exists()));
+    }
+}

@@ -21,6 +21,7 @@ use medveil_deid_core::study::{Prf, Suite};
 use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms};
 use medveil_errors::{Coded, Message};
 use medveil_report::Warning;
+use medveil_scratch::Storage;
 use medveil_table::Written;
 use medveil_words::{Words, words};
 
@@ -135,8 +136,9 @@ impl RecordAccess for ImageFiles {
         _: Option<&[u8]>,
         records: &[&[u8]],
         to: &Path,
+        storage: &Storage,
     ) -> Result<(), String> {
-        write_opened(records, to).map_err(|error| error.to_string())
+        write_opened(records, to, storage).map_err(|error| error.to_string())
     }
 
     fn places(&self, record: &[u8]) -> Option<Placed> {
@@ -159,7 +161,7 @@ impl RecordIndex for ImageFolder {
         Ok(())
     }
 
-    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
+    fn write_part(&self, chosen: &[u64], to: &Path, _: &Storage) -> Result<(), String> {
         write_part(&self.0, chosen, to).map_err(|error| error.to_string())
     }
 
@@ -349,7 +351,7 @@ fn list(folder: &Path) -> Result<Vec<Image>, String> {
 
 /// The bytes of an image.
 fn read(record: u64, image: &Image) -> Result<Vec<u8>, String> {
-    fs::read(&image.path).map_err(|error| format!("{}: {error}", shown(record)))
+    medveil_scratch::read(&image.path).map_err(|error| format!("{}: {error}", shown(record)))
 }
 
 /// The patient of an image: (0010,0020). An unreadable image has none, and no plan releases it.
@@ -362,7 +364,7 @@ pub fn shown(record: u64) -> String {
     format!("image {} in the order of their names", record + 1)
 }
 
-/// Makes a folder with only these images.
+/// Makes a folder with only these images. They are linked, and so stored as they were.
 fn write_part(images: &[Image], chosen: &[u64], to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for record in chosen {
@@ -373,9 +375,11 @@ fn write_part(images: &[Image], chosen: &[u64], to: &Path) -> io::Result<()> {
 }
 
 /// Makes a folder with opened images.
-fn write_opened(images: &[&[u8]], to: &Path) -> io::Result<()> {
+fn write_opened(images: &[&[u8]], to: &Path, storage: &Storage) -> io::Result<()> {
     fs::create_dir_all(to)?;
-    (0..).zip(images).try_for_each(|(record, image)| fs::write(numbered(to, record), image))
+    (0..)
+        .zip(images)
+        .try_for_each(|(record, image)| storage.write(&numbered(to, record), *image).map(drop))
 }
 
 /// The file of an image in a part. The names have the order of the numbers.

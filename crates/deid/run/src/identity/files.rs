@@ -34,19 +34,20 @@ pub(crate) fn prepare<'a>(
         others.push(roster.path());
     }
     let Some(crosswalk) = request.study.crosswalk() else { return Ok(None) };
-    let path = outside(crosswalk.path(), &others).map_err(failed(crosswalk.path()))?;
+    let Some(given) = crosswalk.path() else { return Ok(None) };
+    let path = outside(given, &others).map_err(failed(given))?;
 
     // The crosswalk of a killed run must not stop this one.
     path.parent().into_iter().for_each(temporary::remove_stale);
     let replaces = overwrite && is_crosswalk(&path);
     if path.exists() && !replaces {
-        return Err(failed(crosswalk.path())(io_error(message!(
+        return Err(failed(given)(io_error(message!(
             "output.exists",
             "exists; choose another name, or use --overwrite if it is an earlier crosswalk",
             "已存在；请另选名称，若为此前导出的对照表，也可加 --overwrite"
         ))));
     }
-    Ok(Some(CrosswalkFile { crosswalk, file: SideFile::private(crosswalk.path(), replaces)? }))
+    Ok(Some(CrosswalkFile { crosswalk, file: SideFile::private(given, replaces)? }))
 }
 
 impl CrosswalkFile<'_> {

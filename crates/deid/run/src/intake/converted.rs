@@ -4,7 +4,7 @@
 //! in parts, or a Parquet file that would be misread that way, is first written as one plain file.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 #[cfg(unix)]
 use std::os::unix::fs::symlink as link;
@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::error::Trouble;
 use medveil_platform::private::TempFolder;
+use medveil_scratch::Storage;
 use medveil_table::ParquetTable;
 
 use super::entry::InputFile;
@@ -103,14 +104,16 @@ impl Converted {
     }
 
     fn write(&self, source: &Source) -> io::Result<()> {
-        let mut file = File::create_new(self.place(&source.name)?)?;
+        let path = self.place(&source.name)?;
         let Some(table) = &source.parquet else {
-            return io::copy(&mut source.content()?, &mut file).map(drop);
+            return Storage::Temporary.write(&path, source.content()?).map(drop);
         };
+        let mut file = Storage::Temporary.create(&path)?;
         table.write_plain_copy(&mut file).map_err(|error| match error.trouble {
             Trouble::Read(error) | Trouble::Write(error) => error,
             _ => invalid(error),
-        })
+        })?;
+        file.finish().map(drop)
     }
 
     fn link(&self, path: &Path, name: &str) -> io::Result<()> {

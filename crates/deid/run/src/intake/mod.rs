@@ -135,6 +135,7 @@ impl Intake<'_> {
             return self.add_piped(input, &name, content);
         }
         let input = &*paths::literal(input);
+        crate::copies::unlock(input);
         let metadata = match fs::metadata(input) {
             Err(error) if unpacks && input.parent().is_some_and(Path::is_file) => {
                 return self.add_sheet(input, error);

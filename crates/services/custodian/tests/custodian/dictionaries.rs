@@ -18,6 +18,7 @@ use medveil_ledger::vocabulary::DataClass::{self, *};
 use medveil_run::Request;
 use medveil_run::sheet::{Choice, Sheet};
 use medveil_schema::{Column, Schema};
+use medveil_scratch::Storage;
 use medveil_table::Job;
 use serde_json::json;
 use tempfile::TempDir;
@@ -122,7 +123,7 @@ impl Export {
         fs::write(&rules, medveil_omop::draft(&self.dictionary, Some(&dictionary))).unwrap();
         fs::create_dir(&out).unwrap();
         let mapping = medveil_omop::Mapping::load(rules.to_str().unwrap())?;
-        medveil_omop::map(&[input.path().into()], &mapping, &out, &job())?;
+        medveil_omop::map(&[input.path().into()], &mapping, &out, &Storage::Plain, &job())?;
         let read = |name: &str| fs::read_to_string(out.join(format!("{name}.csv")));
         let names = ["person", "condition_occurrence", "measurement"];
         Ok(names.map(|name| (name.to_owned(), read(name).unwrap_or_default())).into())

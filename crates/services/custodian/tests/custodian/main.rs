@@ -65,6 +65,7 @@ mod temporary_refusals;
 mod traces;
 mod upgrades;
 mod variables;
+mod working_copies;
 mod world;
 
 #[path = "../../../../chain/ledger/tests/ledger/common.rs"]

@@ -11,6 +11,7 @@ use medveil_ledger::action::DatasetRegister;
 use medveil_ledger::state::dataset::{Dataset, Fingerprint as OnLedger, HashSuite, Level};
 use medveil_ledger::{DatasetId, Digest, OrganisationId, Slug};
 use medveil_protocol::{Event, List, Record, paths};
+use medveil_run::temporary::PrivateFolder;
 use medveil_run::{self as dataset, Converted, DatasetError, Fingerprint};
 use medveil_steward::args::RunArgs;
 use medveil_steward::command::{job, read_key, total_size};
@@ -19,7 +20,6 @@ use medveil_steward::failure::Failure;
 use medveil_steward::signals::interruptible;
 use medveil_table::Job;
 use serde_json::json;
-use tempfile::TempDir;
 
 use super::arguments::ListArgs;
 use super::labels::Label as _;
@@ -286,7 +286,10 @@ fn read_unconverted(
 }
 
 /// Reads a database or a server among the inputs into a temporary folder, as a node would.
-fn extract_remote(args: &RegisterArgs, console: &Console) -> Result<Option<TempDir>, Failure> {
+fn extract_remote(
+    args: &RegisterArgs,
+    console: &Console,
+) -> Result<Option<PrivateFolder>, Failure> {
     let mut places = Vec::new();
     for input in &args.inputs {
         places.extend(dataset_add::remote_place(input, args.queries.as_deref(), console)?);
@@ -307,7 +310,7 @@ fn extract_remote(args: &RegisterArgs, console: &Console) -> Result<Option<TempD
         hashes: HashSuite::International,
         watch: false,
     };
-    let folder = tempfile::tempdir().map_err(Failure::unusable)?;
+    let folder = PrivateFolder::new().map_err(Failure::unusable)?;
     source_check::extract(&dataset, folder.path())
         .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))?;
     Ok(Some(folder))
