@@ -107,11 +107,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         loop {
             let events = self.ledger.events(self.store.cursor()?, BATCH)?;
             let Some((last, _)) = events.last() else { return Ok(()) };
-            let cursor = *last;
+            let (cursor, own) = (*last, self.ledger.organisation());
             let (mut jobs, mut bound) = (Vec::new(), Vec::new());
             for (_, event) in &events {
-                self.linkage.note(event, self.ledger.organisation());
+                self.linkage.note(event, own);
                 match event.kind.as_ref() {
+                    "patient.invited" if event.organisation == Some(own) => {
+                        self.review.invited.push(AccountId(event.object.id));
+                    }
                     "patient.enrolled" => bound.push(AccountId(event.object.id)),
                     "request.submitted" => self.note_count(RequestId(event.object.id))?,
                     "settlement.closed" => self.store.note_settlement(event)?,

@@ -1,7 +1,7 @@
 //! The files of jobs in a custodian's folder.
 //!
 //! ```text
-//!  jobs/JOB/                       exists until the destruction is attested
+//!  jobs/JOB/open                   exists until the destruction is attested
 //!  jobs/JOB/ATTEMPT/               keys, the records of consenting patients
 //!  jobs/JOB/ATTEMPT/ROUND/DIGEST   a sealed message
 //!  jobs/JOB/ATTEMPT/ROUND/held.json  an answer under review, opened
@@ -17,6 +17,9 @@ use zeroize::Zeroizing;
 
 use crate::error::{CustodianError, file_fault};
 use crate::files::{make_private, remove};
+
+/// An empty file that keeps a job's folder in copies which leave out empty folders.
+const OPEN: &str = "open";
 
 /// The files of one job.
 #[derive(Clone)]
@@ -53,7 +56,7 @@ impl JobFolder {
 
     /// Notes that the hospital has a part in the job.
     pub(crate) fn open(&self) -> Result<(), CustodianError> {
-        make_private(&self.work)
+        write(&self.work.join(OPEN), &[])
     }
 
     pub(super) fn is_open(&self) -> bool {
@@ -78,9 +81,9 @@ impl JobFolder {
 
     /// Removes the data of all attempts, and all answers except one.
     pub(super) fn destroy(&self, except: Option<Digest>) -> Result<(), CustodianError> {
-        let kept = except.map(|message| self.answer(message));
+        let kept = [except.map(|message| self.answer(message)), Some(self.work.join(OPEN))];
         for path in [entries(&self.work)?, entries(&self.answers)?].concat() {
-            if Some(&path) != kept.as_ref() {
+            if !kept.iter().flatten().any(|kept| *kept == path) {
                 remove(&path)?;
             }
         }

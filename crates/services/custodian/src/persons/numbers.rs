@@ -120,7 +120,7 @@ impl Store {
         Ok(reused)
     }
 
-    pub(super) fn renamed(&self, number: &str) -> Result<Vec<String>, StoreError> {
+    pub(crate) fn renamed(&self, number: &str) -> Result<Vec<String>, StoreError> {
         self.select_ids("SELECT renamed FROM former_number WHERE number = ?1", number)
     }
 

@@ -10,7 +10,7 @@ use medveil_protocol::register::RecordedDecision;
 
 use super::database::{CopiedDecision, Database};
 use super::refusers::Refusers;
-use super::{Batch, RegisterError};
+use super::{Batch, RegisterError, loose};
 use crate::persons::DeclaredLinks;
 use crate::store::{Store, StoreError};
 
@@ -165,14 +165,32 @@ impl<'a> Splits<'a> {
         if !self.concerned.contains(patient) {
             return Ok(false);
         }
-        let mut named = self.store.assigned(source)?;
-        named.extend(self.refusers.get(source).into_iter().flat_map(|it| it.named.iter().cloned()));
-        let refuser = self.store.person(named.into_iter().chain([source.to_owned()]))?.numbers;
-        if refuser.contains(patient) {
-            return Ok(false);
-        }
 
         // Only splits may lie between them: a link that an export has lost readmits nobody.
+        let joined = self.joined_with(patient)?;
+        let mut named = self.store.assigned(source)?;
+        named.extend(self.refusers.get(source).into_iter().flat_map(|it| it.named.iter().cloned()));
+        if named.is_empty() {
+            named = self.named_earlier(source, &joined)?;
+        }
+        let refuser = self.store.person(named.into_iter().chain([source.to_owned()]))?.numbers;
+        Ok(!refuser.contains(patient) && !refuser.is_disjoint(&joined))
+    }
+
+    /// The ids among `joined` that `source` named before its dataset stated an issuer, or before its
+    /// patient left the exports.
+    fn named_earlier(
+        &self,
+        source: &str,
+        joined: &BTreeSet<String>,
+    ) -> Result<BTreeSet<String>, StoreError> {
+        let (renamed, strangers) = (self.store.renamed(source)?, self.store.split_from(source)?);
+        let named = joined.iter().filter(|id| loose(id) == loose(source) || renamed.contains(id));
+        Ok(named.filter(|id| !strangers.contains(id)).cloned().collect())
+    }
+
+    /// The ids that would be a patient's if no steward had split them.
+    fn joined_with(&self, patient: &str) -> Result<BTreeSet<String>, StoreError> {
         let (mut pending, mut seen) = (vec![patient.to_owned()], BTreeSet::new());
         while let Some(next) = pending.pop() {
             for number in self.store.person([next])?.numbers {
@@ -181,7 +199,7 @@ impl<'a> Splits<'a> {
                 }
             }
         }
-        Ok(!refuser.is_disjoint(&seen))
+        Ok(seen)
     }
 
     /// Whether the patient of a copy has signed the same form under another number.

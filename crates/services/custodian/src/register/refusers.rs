@@ -1,8 +1,11 @@
 //! Finds the records that a refusal concerns: by the spelling of its id, and by the patient index.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use super::Spellings;
+use medveil_deid_core::cell::identity;
+use medveil_ledger::AccountId;
+
+use super::{Spellings, loose};
 use crate::custodian::Custodian;
 use crate::error::CustodianError;
 use crate::interrupt::Interrupt;
@@ -10,6 +13,8 @@ use crate::ledger::Ledger;
 use crate::persons::Person;
 use crate::store::{Store, StoreError};
 use crate::vault::Vault;
+
+const INDEXED_NUMBERS: &str = "SELECT DISTINCT number FROM person";
 
 /// The person behind the id on a refusal.
 pub(super) struct Refuser {
@@ -102,13 +107,40 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 }
 
 impl Store {
+    /// Whether an export has spelt the id behind one of these handles in another way.
+    pub(super) fn has_other_spellings(&self, handles: &[AccountId]) -> Result<bool, StoreError> {
+        let mut tied = HashMap::<String, Vec<String>>::new();
+        for handle in handles {
+            let mut query = self.db.prepare_cached("SELECT patient FROM tie WHERE handle = ?1")?;
+            for patient in query.query_map([handle.0], |row| row.get::<_, String>(0))? {
+                let id = identity(&patient?).into_owned();
+                tied.entry(loose(&id).into_owned()).or_default().push(id);
+            }
+        }
+        if tied.is_empty() {
+            return Ok(false);
+        }
+
+        let mut statement = self.db.prepare(INDEXED_NUMBERS)?;
+        for number in statement.query_map([], |row| row.get::<_, String>(0))? {
+            let number = number?;
+            if tied.get(&*loose(&number)).into_iter().flatten().any(|id| *id != number) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// For the ids that were searched, their spellings that only earlier exports had.
-    fn former_spellings(
+    pub(super) fn former_spellings(
         &self,
         present: &Spellings,
     ) -> Result<BTreeMap<String, Vec<String>>, StoreError> {
-        let mut statement = self.db.prepare("SELECT DISTINCT number FROM person")?;
         let mut former = BTreeMap::<String, Vec<String>>::new();
+        if present.is_empty() {
+            return Ok(former);
+        }
+        let mut statement = self.db.prepare(INDEXED_NUMBERS)?;
         for number in statement.query_map([], |row| row.get::<_, String>(0))? {
             let number = number?;
             if present.is_known(&number) {

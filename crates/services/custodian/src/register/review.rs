@@ -14,7 +14,7 @@ use medveil_ledger::state::key;
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::{Effect, Provision, Purpose};
-use medveil_ledger::{Canonical as _, DatasetId, ReleaseId};
+use medveil_ledger::{AccountId, Canonical as _, DatasetId, ReleaseId};
 use medveil_protocol::register::narrowings;
 
 use super::copies::{Amendments, Splits};
@@ -44,6 +44,8 @@ pub(crate) struct Review {
     refusers: BTreeSet<String>,
     /// The state for which ids were last matched.
     matched: Option<Inputs>,
+    /// The handles that were issued since.
+    pub(crate) invited: Vec<AccountId>,
     /// Whether a dataset could not be searched then.
     has_gaps: bool,
     /// The numbers whose person may have another.
@@ -300,6 +302,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     fn try_review(&mut self) -> Result<(), RegisterError> {
+        // Matching reads every dataset, which few new handles need.
+        if self.store.has_other_spellings(&self.review.invited)? {
+            self.review.matched = None;
+        }
+        self.review.invited.clear();
+
         // Read first, so that a change during the review causes another one.
         let inputs = self.review_inputs()?;
         let database = Database::open(&self.settings.folder)?;
@@ -451,9 +459,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.find_refusers(&ids.map(String::as_str).collect(), tied.iter().map(AsRef::as_ref))?;
 
         // A handle's other spellings are noted beforehand, so that its refusals count at once.
-        let mut respelt = Vec::new();
+        let (former, mut respelt) = (self.store.former_spellings(&spellings)?, Vec::new());
         for (tie, typed) in ties.iter().zip(&tied) {
-            let others = self.patient_ids(typed, &spellings)?.into_iter().filter(|id| id != typed);
+            let present = self.patient_ids(typed, &spellings)?;
+            let earlier = present.iter().filter_map(|id| former.get(id)).flatten();
+            let others = present.iter().chain(earlier).filter(|id| *id != typed).cloned();
             respelt.extend(others.map(|id| (tie.patient.as_str(), id)));
         }
         if !self.review.is_read_only {

@@ -68,7 +68,7 @@ fn refusals_hold_through_seeded_lives() {
     assert_eq!(failed, [0_u64; 0]);
 }
 
-/// Lives that once ended in a leak, or in a false statement of the ledger.
+/// Lives that once ended in a leak, a loss, or a false statement.
 #[test]
 fn refusals_hold_through_known_routes() {
     use Operation::*;
@@ -123,6 +123,9 @@ fn refusals_hold_through_known_routes() {
         vec![WrongMerge(3, 4), paper(3, Form::Withdrawal, Inpatients, Spelling::WithoutZeros)],
         vec![add(Survey), withdrawals[0], statistic(Survey, Mode::OptOut, 1)],
         vec![statistic(Inpatients, Mode::OptOut, 2), FaultyRow(3)],
+        vec![FaultyRow(3), statistic(Inpatients, Mode::OptOut, 2), Backup, Restore],
+        vec![RespeltExport, fetched[0], OpenWallet(STRAY_FILE, Inpatients)],
+        vec![add(Registry), narrow(2, Registry), WrongMerge(3, 2)],
     ];
     let (mut failed, mut seen) = (Vec::new(), BTreeSet::new());
     for route in routes {
