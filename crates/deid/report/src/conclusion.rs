@@ -106,7 +106,9 @@ impl Conclusion {
         let unconfirmed = &measurement.unconfirmed;
         let columns = unconfirmed.columns.values().map(|names| names.len()).sum();
         let mut conclusion = Conclusion {
-            draft: measurement.is_draft().then_some(Draft { tables: unconfirmed.tables, columns }),
+            draft: measurement
+                .is_draft()
+                .then_some(Draft { tables: unconfirmed.tables.len(), columns }),
             knows: measurement.assumed,
             guess: assumed.map(|grade| grade.guess),
             lower_guess: assumed.and_then(|grade| grade.lower_guess),
@@ -170,7 +172,10 @@ impl Conclusion {
     fn steps(&self, report: &Report) -> Vec<NextStep> {
         let model = report.plan.release_model;
         let is_exposed = |grade: &Grade| grade.exceeds(convention(model).threshold);
-        let is_personal = self.grades.iter().any(is_exposed) || !self.not_measured.is_empty();
+
+        // No contract or judgement makes a draft fit to share.
+        let is_personal = !self.is_draft()
+            && (self.grades.iter().any(is_exposed) || !self.not_measured.is_empty());
         let has_changed = self.usefulness.iter().any(|figure| figure.changed);
         let (is_public, is_limited) = (model == ReleaseModel::Public, self.limit.is_some());
         if report.verdict == Verdict::Breached {

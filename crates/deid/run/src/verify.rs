@@ -52,6 +52,8 @@ pub struct Verification {
     /// The engine that can repeat the run, if this program has another, which comes to another
     /// result. It is then unknown whether the release is what the plan makes of the raw data.
     pub repeated_by: Option<String>,
+    /// Whether the files are a draft. However intact, it must not be shared.
+    pub draft: bool,
     /// If the raw data give the same release: its risk, measured as that of a new one is.
     #[serde(skip)]
     pub conclusion: Option<Conclusion>,
@@ -118,7 +120,7 @@ pub fn verify(
     let folder =
         path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
 
-    let mut result = Verification::default();
+    let mut result = Verification { draft: receipt.is_draft(&plan), ..Verification::default() };
     let contradictions = receipt.contradictions();
     result.add(
         phrase!("the receipt agrees with itself", "回执自身一致"),

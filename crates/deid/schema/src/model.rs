@@ -177,6 +177,9 @@ pub struct Column {
     /// Whether it is emptied whatever the plan says, because it discloses a protected column.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub remove: bool,
+    /// Whether a draft has emptied it, because it may identify and nobody has answered for it.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub open: bool,
     /// Whether the steward has answered a question about it. A run then asks and changes nothing.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub reviewed: bool,
@@ -394,19 +397,9 @@ impl Schema {
         Some(&self.tables[at])
     }
 
-    /// Whether every table and every column that may leave is confirmed. If not, a release is a
-    /// draft.
+    /// Whether every table and every column is confirmed or removed, so that no plan makes a draft.
     pub fn is_confirmed(&self) -> bool {
-        self.tables.iter().all(|table| table.confirmed_by.is_some())
-            && self.unconfirmed().next().is_none()
-    }
-
-    /// The columns that are neither confirmed nor removed.
-    pub fn unconfirmed(&self) -> impl Iterator<Item = (&Table, &Column)> {
-        self.tables.iter().flat_map(|table| {
-            let open = table.columns.iter().filter(|c| !c.is_confirmed() && !c.remove);
-            open.map(move |column| (table, column))
-        })
+        self.tables.iter().all(Table::is_confirmed)
     }
 
     /// The tables, each after those in which its patients are looked up.
@@ -460,6 +453,11 @@ impl Schema {
 }
 
 impl Table {
+    /// Whether its patient and joins are confirmed, and each column is confirmed or removed.
+    pub fn is_confirmed(&self) -> bool {
+        self.confirmed_by.is_some() && !self.columns.iter().any(Column::awaits_confirmation)
+    }
+
     /// The index of the column with this name.
     pub fn position(&self, name: &str) -> Option<usize> {
         let exact = self.columns.iter().position(|column| column.name == name);
@@ -538,6 +536,11 @@ impl Column {
     /// Whether a person or a standard has confirmed this entry.
     pub fn is_confirmed(&self) -> bool {
         self.confirmed_by.as_ref().is_some_and(|name| !name.trim().is_empty())
+    }
+
+    /// Whether it is neither confirmed nor removed for good.
+    pub fn awaits_confirmation(&self) -> bool {
+        !self.is_confirmed() && (!self.remove || self.open)
     }
 
     /// Whether a person has confirmed this entry. A standard cannot vouch for one site's cells.

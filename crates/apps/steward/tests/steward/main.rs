@@ -6,6 +6,7 @@ mod bad_input;
 mod databases;
 mod deliveries;
 mod documents;
+mod drafts;
 mod enclave;
 mod error_codes;
 mod hierarchies;

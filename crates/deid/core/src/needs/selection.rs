@@ -82,16 +82,6 @@ impl Selection {
     pub fn items(&self, file: &str) -> Option<&ItemsByColumn> {
         self.items.get(file)
     }
-
-    /// The entries that a person must confirm.
-    pub fn listed_part(&self, schema: &Schema) -> Schema {
-        let mut tables = schema.tables().to_vec();
-        tables.retain(|table| self.has_table(&table.file));
-        for Table { file, columns, .. } in &mut tables {
-            columns.retain(|column| self.has_column(file, &column.name));
-        }
-        Schema::new(tables)
-    }
 }
 
 impl<'a> NamedItem<'a> {

@@ -41,14 +41,15 @@ pub(super) struct Schema<'a> {
 impl<'a> Schema<'a> {
     pub(super) fn new(profile: Profile<'a>) -> Result<Self, DatasetError> {
         let Profile { mut inputs, inference, samples } = profile;
-        let SchemaDecision { model, findings, fitted } =
+        let SchemaDecision { mut model, mut findings, fitted } =
             decide(&mut inputs, inference, &samples, UnseenPolicy::Withhold)?;
         let (request, sources) = (inputs.request, &inputs.sources.files);
         Offer { request, sources, model: &model, samples: &samples, missing: &fitted.missing }
             .require()?;
-        drop(samples);
         check::require_review(inputs.request, &findings)?;
         source_dictionary::require_confirmation(inputs.request, &model)?;
+        source_dictionary::withhold_open(request.plan, &samples, (&mut model, &mut findings));
+        drop(samples);
         variables::require_renamed(&model, &inputs.sources.files)?;
         crate::formats::resources::outline(&mut inputs.sources.files, inputs.job);
         let (patients, extracted) =
@@ -79,6 +80,7 @@ impl<'a> Schema<'a> {
         identity_warnings.extend(conflicts);
         identity_warnings.extend(crate::meaning::group_shifts::share(linked, &extract));
         identity_warnings.extend(identity::notes::link(linked, sources, job)?);
+        identity_warnings.extend(refusals::unlinked_rows(linked, extract.schema()));
         identity_warnings.extend(refusals::withhold_files(linked, sources, job)?);
         keep_unlisted(request.plan, extract.selection(), sources)?;
         Ok(Schema {

@@ -22,7 +22,7 @@ use medveil_deid_core::refusers::Refusers;
 
 use self::export::RunExport;
 pub(crate) use self::files::withhold_files;
-pub(crate) use self::notices::warnings;
+pub(crate) use self::notices::{unlinked_rows, warnings};
 use crate::error::DatasetError;
 use crate::request::Request;
 use crate::source::Source;

@@ -52,6 +52,7 @@ pub use self::edit::Edit;
 pub use self::export::Values;
 pub use self::import::ReturnedSheet;
 pub use self::lines::Bulk;
+pub(crate) use self::open::OpenColumns;
 pub use self::patient_rows::SamplePatients;
 pub use self::traits::{PersonalTrait, TraitLine};
 use crate::check::Question;

@@ -27,7 +27,9 @@ pub(crate) use self::entries::{STANDARD, blank, has_confirmations, is_blank, rec
 use self::matching::{ExportedTable, file_headers, match_tables, respell};
 pub(crate) use self::matching::{headers, series, updated, with_headers};
 pub(crate) use self::standards::confirm_standards;
-pub(crate) use self::withholding::{list, require_confirmation, withhold_as_recorded};
+pub(crate) use self::withholding::{
+    list, require_confirmation, withhold_as_recorded, withhold_open,
+};
 use crate::check::TableSamples;
 use crate::file_names::rename_in_schema;
 use crate::source::Source;

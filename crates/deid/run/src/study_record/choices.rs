@@ -163,6 +163,11 @@ fn tables(receipt: &Receipt) -> Vec<Table> {
             names.into_iter().map(|name| nameless_table(name)).collect()
         }
     };
+    // That a draft has left a column out is no choice which later releases must follow.
+    for column in tables.iter_mut().flat_map(|table| &mut table.columns).filter(|it| it.open) {
+        (column.open, column.remove) = (false, false);
+    }
+
     // A patient's column that joins nothing has no key, but the record must name it.
     for table in tables.iter_mut().filter(|table| table.through.is_none()) {
         if let Some(at) = table.patient.as_ref().and_then(|name| table.position(name)) {
