@@ -129,8 +129,8 @@ impl Conclusion {
     }
 
     /// What must be feared of a release that nobody has measured: every patient is found.
-    pub(crate) fn worst_case(plan: &Plan, is_draft: bool) -> Conclusion {
-        let (knows, lower_guess) = (Knowledge::assumed_by(plan), is_draft.then_some(1.0));
+    pub(crate) fn worst_case(plan: &Plan) -> Conclusion {
+        let knows = Knowledge::assumed_by(plan);
         let known = std::collections::BTreeSet::from([
             knows,
             knows.max(Knowledge::OneVisit),
@@ -139,7 +139,7 @@ impl Conclusion {
         let grades = known.into_iter().map(|knows| Grade {
             knows,
             guess: 1.0,
-            lower_guess,
+            lower_guess: None,
             interval: [0.0, 1.0],
             certain: 1.0,
             highest: 1.0,
@@ -152,10 +152,10 @@ impl Conclusion {
             ReleaseModel::Controlled | ReleaseModel::Enclave => NextStep::RequireControls,
         };
         Conclusion {
-            draft: is_draft.then_some(Draft { tables: 0, columns: 0 }),
+            draft: None,
             knows,
             guess: Some(1.0),
-            lower_guess,
+            lower_guess: None,
             limit: plan.privacy.as_ref().and_then(|privacy| privacy.max_risk),
             grades: grades.collect(),
             usefulness: Vec::new(),

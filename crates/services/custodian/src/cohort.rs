@@ -17,6 +17,7 @@ use crate::error::JobError;
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::keys::suite;
+use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, Tip, latest};
 use crate::membership::Cohorts;
 use crate::preview::NO_REQUEST;
@@ -54,6 +55,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             fault: format!("there is no copy of version {version}"),
         })?;
         Ok(Dataset::read(&self.copy(settings, version), &schema)?)
+    }
+
+    /// Whether a grant's plan would make a draft of a version. It reads no record.
+    pub(crate) fn makes_draft(
+        &self,
+        grant: &Grant,
+        (id, version): (DatasetId, u64),
+    ) -> Result<bool, JobError> {
+        let versions = self.store.versions(self.dataset(id)?.0.label)?;
+        let schema = versions.into_iter().find(|(number, ..)| *number == version);
+        let Some(files) = schema.and_then(|(.., schema)| SchemaFile::parse(&schema)) else {
+            return Ok(false);
+        };
+        Ok(require_confirmed(&self.agreed_plan(grant)?, &files).is_err())
     }
 
     /// The ids of the patients in each file of a dataset, and last those in its further columns.
@@ -134,14 +149,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let repeated =
             self.repeated_delivery((id, version), progress, grant, self.ledger.tip()?)?;
         let number = repeated.as_ref().map(|before| before.dataset_version);
+        let plan = self.agreed_plan(grant)?;
         let (dataset_version, mut source) = match number.map(|n| (n, self.open_version(dataset, n)))
         {
-            Some((number, Ok(source))) => (number, source),
-            // A restore may have lost the copy.
+            Some((number, Ok(source))) if require_confirmed(&plan, &source.schema).is_ok() => {
+                (number, source)
+            }
+            // A restore may have lost the copy, or the delivery before was a draft.
             _ => self.current(dataset)?,
         };
         // The cohort binds the version, and a confirmed dictionary will come with a new one.
-        require_confirmed(&self.agreed_plan(grant)?, &source.schema)?;
+        require_confirmed(&plan, &source.schema)?;
         self.amend_for_selection(
             (request, version),
             (dataset, dataset_version),

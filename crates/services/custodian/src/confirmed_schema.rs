@@ -6,6 +6,7 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
+use medveil_deid_core::confirmation::Unconfirmed;
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_deid_core::plan::Plan;
 use medveil_ledger::Slug;
@@ -86,7 +87,7 @@ impl ConfirmedSchema {
 /// other columns is left to the [check](crate::amendments).
 pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
     // A column that an export has gained since is withheld until somebody has seen it.
-    if Schema::new(vec![confirmed.clone()]).is_confirmed() && !confirmed.columns.is_empty() {
+    if confirmed.is_confirmed() && !confirmed.columns.is_empty() {
         let is_new = |column: &&mut Column| confirmed.position(&column.name).is_none();
         model.columns.iter_mut().filter(is_new).for_each(|column| column.remove = true);
     }
@@ -131,19 +132,24 @@ pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
     table
 }
 
-/// Whether releases of a registered version are no drafts.
+/// Whether the dictionary of a registered version is confirmed for every plan.
 pub(crate) fn is_confirmed(files: &[SchemaFile]) -> bool {
-    let tables = files.iter().filter(|file| file.layout().is_some_and(Layout::is_table));
-    let models: Option<Vec<Table>> = tables.map(|file| file.latest_model().cloned()).collect();
-    models.is_some_and(|models| Schema::new(models).is_confirmed())
+    registered_schema(files).is_some_and(|schema| schema.is_confirmed())
 }
 
-/// Lets a release wait while its plan demands a confirmed dictionary, and the version has none.
+/// Lets a release wait while the plan would make a draft of a registered version.
 pub(crate) fn require_confirmed(plan: &Plan, files: &[SchemaFile]) -> Result<(), Reason> {
-    if plan.requires_confirmed() && !is_confirmed(files) {
-        return Err(Reason::Held { name: UNCONFIRMED.to_owned() });
+    match registered_schema(files) {
+        Some(schema) if Unconfirmed::new(plan, &schema).is_empty() => Ok(()),
+        _ => Err(Reason::Held { name: UNCONFIRMED.to_owned() }),
     }
-    Ok(())
+}
+
+/// `None` if a table was registered without a model.
+fn registered_schema(files: &[SchemaFile]) -> Option<Schema> {
+    let tables = files.iter().filter(|file| file.layout().is_some_and(Layout::is_table));
+    let models: Option<Vec<Table>> = tables.map(|file| file.latest_model().cloned()).collect();
+    models.map(Schema::new)
 }
 
 /// Whether a confirmed table says how its rows reach their patients, or that they have none.

@@ -180,8 +180,8 @@ fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
         @if !medveil_schema::Schema::new(models.collect()).is_confirmed() {
             p .notice {
                 (look.say(
-                    "Contracts normally require a confirmed source dictionary. ",
-                    "合同通常要求源数据字典已经确认。"
+                    "The node releases nothing until the columns are confirmed. ",
+                    "各列确认之前，节点不会发布任何数据。"
                 ))
                 a href=(work.url("/columns")) { (look.say("Confirm the columns", "确认各列")) }
             }

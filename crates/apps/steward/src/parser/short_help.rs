@@ -72,7 +72,7 @@ const USUAL_OPTIONS: &[(&str, &str)] = &[
     ("dataset add", "label dir issuer schema mapping plan title description dry-run node account"),
     (
         "contract publish",
-        "label template dataset plan need require-confirmed answers consent min-cohort access \
+        "label template dataset plan need answers consent min-cohort access \
          committee approvals dry-run node account",
     ),
     ("request submit", "ethics-of title aim investigator document select epsilon node account"),
