@@ -165,10 +165,10 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// A plan file, or the name of a built-in plan
     #[arg(long, default_value = DEFAULT_PLAN)]
     pub plan: String,
-    /// The output folder
-    #[arg(long, short, value_name = "DIR", default_value = "release")]
-    pub out: PathBuf,
-    /// Also write the released tables to a database: odbc:DSN=..
+    /// The output folder [default: `release`, or `draft` for a draft]
+    #[arg(long, short, value_name = "DIR")]
+    pub out: Option<PathBuf>,
+    /// Also write the released tables, but no draft, to a database: odbc:DSN=..
     #[arg(long, value_name = "DATABASE")]
     pub into: Option<String>,
     /// Also write the released data to standard output (one input file only)
@@ -187,7 +187,7 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// The patient id column, as COLUMN or TABLE.COLUMN [default: from the plan, or detected]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
-    /// The source dictionary from `medveil review`; without one, the release is a draft
+    /// The source dictionary from `medveil review`; without one, the output is a draft
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
     /// Refuse the release while a question about a column is open (see `medveil review`)

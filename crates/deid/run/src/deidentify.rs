@@ -9,6 +9,7 @@ use medveil_errors::Message;
 use crate::check::Question;
 use crate::error::DatasetError;
 use crate::identity::files::CrosswalkFile;
+use crate::output_folders::OutputFolders;
 use crate::request::{Released, Request, RunOutcome};
 use crate::stage::Stage;
 use crate::study_record::StudyRecord;
@@ -43,14 +44,14 @@ pub fn questions(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Question>, 
 ///
 /// # Errors
 /// As [`deidentify`], and [`DatasetError::Undelivered`].
-pub fn deidentify_and_approve(
+pub fn deidentify_and_approve<'a>(
     request: &Request<'_>,
-    out: &Path,
+    out: impl Into<OutputFolders<'a>>,
     overwrite: bool,
     job: &Job<'_>,
     approve: &mut dyn FnMut(&RunOutcome, &mut Stage) -> Result<(), Message>,
 ) -> Result<RunOutcome, DatasetError> {
-    let run = request.study.day();
+    let (run, out) = (request.study.day(), out.into());
     if let Some(place) = request.plan.stale(run) {
         return Err(DatasetError::Stale { place, run: run.to_iso() });
     }
@@ -58,7 +59,7 @@ pub fn deidentify_and_approve(
         return Err(DatasetError::NoPopulation { model: model.to_owned() });
     }
     identity::check_plan(request)?;
-    let crosswalk = identity::files::prepare(request, out, overwrite)?;
+    let crosswalk = identity::files::prepare(request, out.release, overwrite)?;
     let mut record = StudyRecord::open(request)?;
     let outcome = release(request, (&mut record, crosswalk), (out, overwrite), job, approve);
     if let Some(record) = record.as_ref().filter(|_| outcome.is_err())
@@ -73,12 +74,12 @@ pub fn deidentify_and_approve(
 fn release(
     request: &Request<'_>,
     (record, crosswalk): (&mut Option<StudyRecord>, Option<CrosswalkFile<'_>>),
-    (out, overwrite): (&Path, bool),
+    (out, overwrite): (OutputFolders<'_>, bool),
     job: &Job<'_>,
     approve: &mut dyn FnMut(&RunOutcome, &mut Stage) -> Result<(), Message>,
 ) -> Result<RunOutcome, DatasetError> {
     let sources = crate::prepare::for_run(request, job)?;
-    let mut stage = Stage::new(out, request.inputs, overwrite)?;
+    let mut stage = out.stage(request.inputs, overwrite)?;
     let mut outcome = match record {
         Some(record) => record.release(request, sources, &stage, job)?,
         None => crate::withhold::release_readable(request, sources, None, stage.path(), job)?,
@@ -89,6 +90,7 @@ fn release(
     if let Some(reason) = request.study.workload().and_then(|trial| trial.failure()) {
         return Err(DatasetError::Undelivered { reason });
     }
+    let out = out.settle(&mut stage, request.inputs, outcome.released.receipt.draft)?;
     let text = outcome.released.receipt.to_text();
     let report = outcome.document(request.study).leaving();
     for (name, content) in [

@@ -167,6 +167,12 @@ impl Stage {
         commit::commit(&moves)
     }
 
+    /// Chooses another destination in the same folder, which must pass the same checks.
+    pub(crate) fn redirect(&mut self, to: &Path, inputs: &[PathBuf]) -> Result<(), StageError> {
+        self.destination = Stage::new(to, inputs, self.overwrite)?.destination;
+        Ok(())
+    }
+
     pub(crate) fn destination(&self) -> &Path {
         &self.destination
     }

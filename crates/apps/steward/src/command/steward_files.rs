@@ -7,6 +7,7 @@ use medveil_deid_core::detect::Language;
 use medveil_report::Document;
 use medveil_run::{SideFile, Stage, StageError};
 
+use super::deid::folders;
 use crate::args::DeidArgs;
 
 /// The paths of the report with exact figures about the raw data, and of the contact sheet.
@@ -26,7 +27,8 @@ impl StewardFiles {
         sheet: Option<String>,
         language: Language,
     ) -> Result<Self, StageError> {
-        let beside = || beside_release(&args.out, ".steward.html");
+        let out = folders(args).choose(document.draft);
+        let beside = || beside_release(out, ".steward.html");
         let report = args.steward_report.clone().unwrap_or_else(beside);
         let text = match report.extension().is_some_and(|ending| ending == "json") {
             true => document.to_json_text(),
@@ -36,7 +38,7 @@ impl StewardFiles {
         let replaces = args.overwrite || args.steward_report.is_none();
         stage.add(SideFile::private(&report, replaces)?.with_bytes(text)?)?;
 
-        let path = beside_release(&args.out, ".images.steward.html");
+        let path = beside_release(out, ".images.steward.html");
         match &sheet {
             Some(page) => stage.add(SideFile::private(&path, true)?.with_bytes(page)?)?,
             None if path.is_file() => stage.add(SideFile::removal(&path)?)?,

@@ -139,7 +139,8 @@ fn results(header: &str, keys: fn(usize, usize) -> String, has_visits: bool) -> 
 #[test]
 fn no_guessed_link_lets_a_withdrawn_patient_into_a_draft() {
     let visit: fn(usize, usize) -> String = |visit, _| visit.to_string();
-    let renumbered: fn(usize, usize) -> String = |visit, patient| format!("{},{visit}", 500 + patient);
+    let renumbered: fn(usize, usize) -> String =
+        |visit, patient| format!("{},{visit}", 500 + patient);
     for (header, keys, has_visits) in [
         ("visit_id", visit, false),
         ("ref", visit, true),
