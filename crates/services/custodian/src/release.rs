@@ -84,6 +84,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         loop {
             let mut progress = Progress::of(job)?;
             let posted = latest::<Release>(&self.ledger, &id)?;
+            let delivered = posted.as_ref().map(|posted| posted.value.figures.dataset_version);
             if let Some(posted) = posted.filter(|posted| posted.version >= job.version) {
                 // After a restore, the posted version may be another attempt. It is then rebuilt.
                 if progress.has_made(&posted.value.figures) {
@@ -111,7 +112,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
             // A release that was begun before an upgrade may rest on an unconfirmed version.
             let source = (progress.dataset, cohort.dataset_version);
-            if !progress.handed_in && self.makes_draft(&grant, source)? {
+            let is_new = delivered != Some(cohort.dataset_version);
+            if is_new && !progress.handed_in && self.makes_draft(&grant, source)? {
                 self.restart(job, &mut progress)?;
                 continue;
             }

@@ -57,7 +57,7 @@ const application = (label) => `request submit hospital-5/${label} --title ${lab
 /** An approved application for a dataset of its own. @param {string} label @param {number} risk */
 function approved(label, risk) {
   ok(`dataset add hospital-5/patients/visits.csv --label ${label} --dir hospital-5
-    --issuer hospital`);
+    --issuer hospital --schema hospital-5/plans/schemas/visits.toml`);
   publish(label, label, risk);
   ok(`request vote ${ok(application(label), RESEARCHER).request} --approve`);
 }

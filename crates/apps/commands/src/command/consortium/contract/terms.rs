@@ -50,8 +50,8 @@ pub struct TermsArgs {
     /// Needed columns or kinds, generalised last; `note-files` keeps note files
     #[arg(long, value_name = "COLUMN", value_delimiter = ',', conflicts_with = "answers")]
     pub need: Vec<String>,
-    /// Deliver no drafts: each dataset needs a confirmed source dictionary
-    #[arg(long, conflicts_with_all = ["answers", "terms"])]
+    /// Has no effect: every contract delivers only confirmed data
+    #[arg(long, hide = true)]
     pub require_confirmed: bool,
     /// Give each patient one pseudonym and one date shift in all hospitals of the study
     #[arg(long, requires = "study", conflicts_with_all = ["answers", "terms"])]
@@ -311,13 +311,6 @@ impl TermsArgs {
             }
             (None, None) => return Ok(None),
         };
-        let plan = if self.require_confirmed { plan.requiring_confirmed(true) } else { plan };
-        if self.require_confirmed && !plan.requires_confirmed() {
-            return Err(Failure::unusable(console.text(
-                "--require-confirmed needs a current built-in plan for tables, or a copy of one",
-                "--require-confirmed 须使用适用于表格的当前内置方案或其副本",
-            )));
-        }
         self.with_need(self.for_pooling(plan)?).map(Some)
     }
 
