@@ -6,6 +6,7 @@ mod bad_input;
 mod databases;
 mod deliveries;
 mod documents;
+mod drafts;
 mod enclave;
 mod error_codes;
 mod hierarchies;
@@ -13,6 +14,8 @@ mod home;
 mod identity;
 mod image_review;
 mod images;
+#[cfg(unix)]
+mod kills;
 mod life;
 mod needs;
 mod notes;
