@@ -6,6 +6,7 @@ use medveil_deid_core::job::Job;
 use medveil_errors::{Message, phrase};
 use medveil_ledger::Slug;
 use medveil_run::{Loss, Source, lost_images};
+use medveil_scratch::Content;
 use medveil_words::Language;
 use rusqlite::{OptionalExtension as _, params};
 
@@ -54,8 +55,8 @@ impl LostImages {
         let mut open = lost_images(folder, sources, &job).map_err(unopened)?;
         let (count, dictionary) = (open.len(), ConfirmedSchema::read(&settings.plans, label)?);
         let is_old = |loss: &Loss| {
-            let copy = before.and_then(|before| before.join(&loss.file).metadata().ok());
-            copy.is_some_and(|copy| copy.len() == loss.bytes)
+            let copy = before.and_then(|before| Content::open(&before.join(&loss.file)).ok());
+            copy.is_some_and(|copy| copy.size().is_ok_and(|size| size == loss.bytes))
         };
         open.retain(|loss| !dictionary.accepts(loss) && !is_old(loss));
         Ok(LostImages { count, open })

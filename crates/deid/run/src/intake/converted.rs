@@ -5,7 +5,7 @@
 //! first written as one plain file.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, BufWriter, Write as _};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -20,6 +20,7 @@ use medveil_deid_core::error::Trouble;
 use medveil_deid_core::job::Job;
 use medveil_platform::private::TempFolder;
 use medveil_schema::Schema;
+use medveil_scratch::Storage;
 use medveil_table::ParquetTable;
 
 use super::entry::InputFile;
@@ -116,17 +117,21 @@ impl Converted {
     }
 
     fn write(&self, source: &Source) -> io::Result<()> {
-        let mut file = File::create_new(self.place(&source.name)?)?;
+        let path = self.place(&source.name)?;
         if !source.layout.is_empty() {
-            return write_rows(source, file);
+            let mut file = Storage::Temporary.create(&path)?;
+            write_rows(source, &mut file)?;
+            return file.finish().map(drop);
         }
         let Some(table) = &source.parquet else {
-            return io::copy(&mut source.content()?, &mut file).map(drop);
+            return Storage::Temporary.write(&path, source.content()?).map(drop);
         };
+        let mut file = Storage::Temporary.create(&path)?;
         table.write_plain_copy(&mut file).map_err(|error| match error.trouble {
             Trouble::Read(error) | Trouble::Write(error) => error,
             _ => invalid(error),
-        })
+        })?;
+        file.finish().map(drop)
     }
 
     fn link(&self, path: &Path, name: &str) -> io::Result<()> {

@@ -12,6 +12,7 @@ use medveil_errors::{Coded, Message, message};
 use medveil_fhir::{FhirFileError, RecordFault};
 use medveil_hl7::{Fault, FileError};
 use medveil_schema::{Schema, Table};
+use medveil_scratch::Content;
 
 use super::Loss;
 use super::names::NameSource;
@@ -125,7 +126,8 @@ pub fn lost_images(
         })?;
         for file in crate::discover_plain(&[folder.to_owned()])?.skipped {
             if ends_in(Path::new(&file), &[crate::intake::HEADLESS_IMAGE]) {
-                let bytes = folder.join(&file).metadata().map_or(0, |found| found.len());
+                let bytes =
+                    Content::open(&folder.join(&file)).and_then(|it| it.size()).unwrap_or_default();
                 let cause = medveil_dicom::Fault::NotDicom.to_message();
                 losses.push(Loss { file, bytes, cause, names: NameSource::Image });
             }
