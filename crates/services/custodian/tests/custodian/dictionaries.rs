@@ -297,6 +297,21 @@ fn a_referral_shows_and_withholds_the_same_under_any_names() {
 }
 
 #[test]
+fn a_node_reads_a_table_as_its_layout_states() {
+    let mut export = NAMED.clone();
+    let (_, text) = &mut export.files[0];
+    *text = format!("a,b,c\n1,2,3\n{text}").replace('\n', ",beside\n");
+    let mut tables = export.dictionary.tables().to_vec();
+    tables[0].layout = tables[0].layout.with("range", "A3:C").unwrap();
+    export.dictionary = Schema::new(tables);
+
+    let granted = [DataClass::Conditions];
+    let clean = released(&NAMED.hospital(), &NAMED, &granted);
+    assert!(!clean[0].is_empty());
+    assert_eq!(released(&export.hospital(), &export, &granted), clean);
+}
+
+#[test]
 fn an_older_dictionary_keeps_its_classes_and_its_registration() {
     let mut tables = NAMED.dictionary.tables().to_vec();
     for table in &mut tables {
