@@ -50,7 +50,7 @@ pub(super) struct StoredRecord {
     pub(super) inputs: RecordedInputs,
     /// Those of the names of `tables` that only drafts have had.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    draft_names: BTreeSet<String>,
+    pub(super) draft_names: BTreeSet<String>,
 }
 
 /// Columns that join, within a release and between releases.
