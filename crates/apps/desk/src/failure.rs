@@ -184,13 +184,13 @@ const ADVICE: &[(&str, &str, &str)] = &[
     ),
     (
         "table.no_header",
-        "Under \"Reading options\", say whether the table has a header, or how many rows precede it.",
+        "Under \"Reading options\", say if the table has a header, or how many rows precede it.",
         "请在“读取选项”中说明该表有无列名，或列名上方有几行。",
     ),
     (
         "workbook.layout",
-        "A sheet seems to hold two tables. Under \"Reading options\", state the range of the one to \
-         read.",
+        "A sheet seems to hold two tables. Under \"Reading options\", state the range of the one \
+         to read.",
         "某个工作表中似有两张表。请在“读取选项”中指定要读取的区域。",
     ),
     (

@@ -288,8 +288,8 @@ pub(super) fn is_listed(list: &str, word: &str) -> bool {
 const PERSONS: &str = "p pt pat pid patient person participant s sub subj subject case id mrn 患者 \
     病人 病例";
 
-pub(super) const MONTHS: &str = "jan feb apr may jun jul aug sep sept oct nov dec january february march \
-    april june july august september october november december 月";
+pub(super) const MONTHS: &str = "jan feb apr may jun jul aug sep sept oct nov dec january \
+    february march april june july august september october november december 月";
 
 const GENERIC: &str = "ack admission adt allergies allergy archive batch bulk bundle care case \
     claim clinic clinical code cohort concept condition consult cost csv dat data death \

@@ -25,7 +25,7 @@ pub(crate) const UNCONFIRMED: &str = "custodian.unconfirmed";
 pub(crate) struct ConfirmedSchema(Schema, String);
 
 impl ConfirmedSchema {
-    /// The entries describe the registered copy. Its files keep their names, which the ledger binds.
+    /// The entries describe the registered copy. Its files keep the names that the ledger binds.
     pub(crate) fn read(plans: &Path, label: Slug) -> Result<Self, Reason> {
         let dictionary = read_dictionary(plans, label)?;
         let of_copy = |table: Table| Table { name: None, layout: table.layout.of_copy(), ..table };

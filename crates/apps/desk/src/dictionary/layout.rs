@@ -59,7 +59,7 @@ async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Result<Respo
         (steps(look, work, ""))
         h1 { (title) }
         p .lead { (look.say(
-            "The source dictionary keeps these settings for later exports. Empty ones are detected.",
+            "The source dictionary keeps these for later exports. Empty ones are detected.",
             "这些设置会记入源数据字典，以后导出的数据沿用。留空的项自动识别。"
         )) }
         (attempt.notice(look))

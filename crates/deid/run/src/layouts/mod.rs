@@ -112,7 +112,7 @@ impl Layouts {
         }
     }
 
-    /// Adds what the study has recorded. Its layouts stand in for a dictionary that confirms nothing.
+    /// Adds what the study has recorded. Its layouts stand in for an unconfirmed dictionary.
     pub(crate) fn recalling(self, recorded: RecordedInputs, study: &Study) -> Layouts {
         Layouts { recorded: StatementIndex::new(recorded), key: Some(key(study)), ..self }
     }

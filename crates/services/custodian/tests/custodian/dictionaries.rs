@@ -305,7 +305,7 @@ fn a_node_reads_a_table_as_its_layout_states() {
     tables[0].layout = tables[0].layout.with("range", "A3:C").unwrap();
     export.dictionary = Schema::new(tables);
 
-    let granted = [DataClass::Conditions];
+    let granted = [Conditions];
     let clean = released(&NAMED.hospital(), &NAMED, &granted);
     assert!(!clean[0].is_empty());
     assert_eq!(released(&export.hospital(), &export, &granted), clean);

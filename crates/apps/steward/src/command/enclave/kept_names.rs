@@ -6,7 +6,7 @@ use medveil_deid_core::receipt::Receipt;
 use medveil_enclave::Table;
 use medveil_schema::{self as schema, PSEUDONYM_LETTERS, Schema, table_name};
 
-/// The study's name for each released table that has come under another, by its file in the release.
+/// The study's name for each table that has come under another, by its file in the release.
 pub(super) fn find(
     known: &[Table],
     receipt: &Receipt,
