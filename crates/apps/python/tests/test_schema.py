@@ -81,7 +81,7 @@ def test_an_unreadable_file_stops_the_run_until_its_loss_is_accepted(
     (tmp_path / "labs.parquet").write_bytes(b"PAR1 cut off")
     with pytest.warns(UserWarning, match=r"labs\.parquet"):
         medveil.scan(tmp_path)
-    with pytest.raises(medveil.Error, match=r"labs\.parquet"):
+    with pytest.raises(medveil.DataError, match=r"labs\.parquet"):
         medveil.Plan(PLAN).apply(tmp_path)
 
     dictionary = tmp_path / "schema.toml"

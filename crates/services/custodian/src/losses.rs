@@ -55,7 +55,7 @@ impl LostImages {
         let mut open = lost_images(folder, sources, &job).map_err(unopened)?;
         let (count, dictionary) = (open.len(), ConfirmedSchema::read(&settings.plans, label)?);
         let is_old = |loss: &Loss| {
-            let copy = before.and_then(|before| Content::open(&before.join(&loss.file)).ok());
+            let copy = before.and_then(|before| Content::open(before.join(&loss.file)).ok());
             copy.is_some_and(|copy| copy.size().is_ok_and(|size| size == loss.bytes))
         };
         open.retain(|loss| !dictionary.accepts(loss) && !is_old(loss));

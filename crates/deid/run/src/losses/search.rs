@@ -127,7 +127,7 @@ pub fn lost_images(
         for file in crate::discover_plain(&[folder.to_owned()])?.skipped {
             if ends_in(Path::new(&file), &[crate::intake::HEADLESS_IMAGE]) {
                 let bytes =
-                    Content::open(&folder.join(&file)).and_then(|it| it.size()).unwrap_or_default();
+                    Content::open(folder.join(&file)).and_then(|it| it.size()).unwrap_or_default();
                 let cause = medveil_dicom::Fault::NotDicom.to_message();
                 losses.push(Loss { file, bytes, cause, names: NameSource::Image });
             }
