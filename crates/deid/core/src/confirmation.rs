@@ -123,14 +123,8 @@ impl<'a> OwnRules<'a> {
         if column.remove && !column.open {
             return false;
         }
-        match self.plan.rule_in_table(&table.file, &column.name, column.kind) {
-            Some(rule) => {
-                let Rule { matcher, action, .. } = &self.plan.rules[rule];
-
-                // A key gets pseudonyms where its kind would be removed.
-                let is_joined = column.key.is_some() && matches!(matcher, Match::Kind(_));
-                action.method().change != Change::Removed || action.drops_records() || is_joined
-            }
+        match self.plan.rule_for_entry(table, column) {
+            Some(rule) => self.plan.rules[rule].action.method().change != Change::Removed,
             None => {
                 self.plan.head.unmatched == Unmatched::Keep
                     || column.kind.is_none() && self.plan.content_rule(&column.name).is_some()
@@ -144,7 +138,7 @@ impl<'a> OwnRules<'a> {
 fn named_column(rule: &Rule) -> Option<&str> {
     let Match::Column(name) = &rule.matcher else { return None };
     let is_own = rule.need().is_none() && rule.source.as_deref() != Some(DRAFTED_RULE);
-    let decides = !rule.infers() && !rule.action.drops_records();
+    let decides = !rule.infers() && !rule.selects();
     (is_own && decides && !name.contains('*')).then_some(name.as_str())
 }
 

@@ -160,8 +160,11 @@ pub(crate) fn withhold_open(
             }
             let handling = ColumnHandling::new(plan, table, column);
 
-            // Pseudonyms protect a key, and the tables would fall apart without it.
-            let is_key = column.key.is_some() || table.link() == Some(column);
+            // Pseudonyms protect a key. Without it, the tables would fall apart, and `lookup`
+            // would let every patient pass.
+            let is_key = column.key.is_some()
+                || table.link() == Some(column)
+                || plan.drops_rows_by(&table.file, &column.name, column.kind);
             let is_safe =
                 handling.change == Change::Removed || is_key && handling.change.is_token();
             if !is_safe && evidence.standing((table, at), &handling, false).is_open {
