@@ -123,14 +123,8 @@ impl<'a> OwnRules<'a> {
         if column.remove && !column.open {
             return false;
         }
-        match self.plan.rule_in_table(&table.file, &column.name, column.kind) {
-            Some(rule) => {
-                let Rule { matcher, action, .. } = &self.plan.rules[rule];
-
-                // A key gets pseudonyms where its kind would be removed.
-                let is_joined = column.key.is_some() && matches!(matcher, Match::Kind(_));
-                action.method().change != Change::Removed || action.drops_records() || is_joined
-            }
+        match self.plan.rule_for_entry(table, column) {
+            Some(rule) => self.plan.rules[rule].action.method().change != Change::Removed,
             None => {
                 self.plan.head.unmatched == Unmatched::Keep
                     || column.kind.is_none() && self.plan.content_rule(&column.name).is_some()
