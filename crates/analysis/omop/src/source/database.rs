@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use medveil_cohort::sql::quoted;
 use medveil_deid_core::job::Job;
-use medveil_errors::{Coded as _, Message, message};
+use medveil_errors::{Message, message};
 use medveil_identifiers::cell;
 use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::number::Mark;

@@ -25,7 +25,7 @@ mod variables;
 mod visits;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded as _, Message, message};
