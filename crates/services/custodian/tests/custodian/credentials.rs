@@ -44,8 +44,7 @@ fn a_result_outlasts_a_suspicion_but_not_a_cancellation() {
 fn a_status_code_counts_as_the_dictionary_explains_it() {
     let codes = [("1", RowStatus::Valid), ("9", RowStatus::Cancelled)];
     let codes = codes.map(|(code, status)| (code.to_owned(), CodeMeaning::Status(status)));
-    let mut table = Table::default();
-    table.file = "rows.csv".into();
+    let mut table = Table { file: "rows.csv".into(), ..Table::default() };
     table.codes.insert("zt".into(), codes.into());
     let dictionary = Schema::new(vec![table]);
     assert_eq!(signed("id,icd,zt\na,E11,1\nb,E11,9\nc,E11,5\n", &dictionary), ("a".into(), 2));
