@@ -284,7 +284,8 @@ function releaseCheckups(title) {
     const header = "patient_id,name,resident_id,birth_date,glucose";
     fs.writeFileSync(`${home}/checkups.csv`, [header, ...rows, ""].join("\n"));
     const source = `${home}/checkups.csv --schema ${home}/checkups.toml`;
-    run(`review ${source} --by Lin --confirm all`, "hospital-4");
+    const review = `review ${source} --by Lin --confirm all`;
+    execFileSync(MEDVEIL, review.split(" "), { cwd: folder, stdio: "pipe" });
     run(`dataset add ${source} --label checkups --issuer checkups --dir ${home}`, "hospital-4");
   }
   run(`contract publish --label ${title} --template clinical-research --plan research-cohort \
