@@ -14,13 +14,13 @@ fn ok(home: &Home, line: &str) -> Said {
     home.ok(&Vec::from_iter(line.split_whitespace()))
 }
 
-/// A table in which `x1` has the day of each visit under a header that says nothing.
+/// A table in which `x1` has a number for each patient, under a header that says nothing.
 fn clinic() -> Home {
     let (home, mut table) = (Home::new(), "patient_id,sex,glucose,x1\n".to_owned());
     for patient in 0..60 {
         let (sex, glucose) = (["F", "M"][patient % 2], 40 + patient * 7 % 50);
-        let day = 45_000 + patient * 37 % 400;
-        writeln!(table, "P{},{sex},{glucose}.5,{day}", 70_000 + patient * 13).unwrap();
+        let number = 1_000 + patient * 37 % 400;
+        writeln!(table, "P{},{sex},{glucose}.5,{number}", 70_000 + patient * 13).unwrap();
     }
     home.write("visits.csv", table);
     home
@@ -76,7 +76,7 @@ fn an_open_column_keeps_a_run_a_draft_and_leaves_once_it_is_answered() {
 
     ok(&home, &format!("{review} --set visits.x1=keep --confirm all"));
     ok(&home, &deid);
-    assert!(home.column("release/visits.csv", "x1").iter().all(|cell| cell.len() == 5));
+    assert!(home.column("release/visits.csv", "x1").iter().all(|cell| cell.len() == 4));
     assert!(!ok(&home, "verify release/receipt.json").stdout.contains("draft"));
 
     // Each default folder is replaced only on demand, and only by its like.
@@ -95,7 +95,7 @@ fn own_rules_confirm_their_columns_but_a_drafted_plan_does_not() {
     }
     home.write("own.toml", &plan);
     ok(&home, "deid visits.csv --plan own.toml --require-confirmed");
-    assert!(home.column("release/visits.csv", "x1").iter().all(|cell| cell.len() == 5));
+    assert!(home.column("release/visits.csv", "x1").iter().all(|cell| cell.len() == 4));
 
     home.write("wild.toml", plan.replace("'x1'", "'x*'"));
     ok(&home, "scan visits.csv --write-plan scanned.toml");
