@@ -4,7 +4,7 @@ use std::path::Path;
 
 use medveil_deid_core::job::Job;
 use medveil_errors::{Message, phrase};
-use medveil_ledger::Slug;
+use medveil_ledger::{Digest, Slug};
 use medveil_run::{Loss, Source, lost_images};
 use medveil_scratch::Content;
 use medveil_words::Language;
@@ -22,12 +22,14 @@ use crate::versions::reading_tables;
 /// The file in a release that lists them. Its extension is not that of data.
 pub const LOSSES: &str = "delivery-losses.lst";
 
-/// A version without a row has the records of the one before, and so its losses.
+/// A version without a row has the records of the one before, and so its losses. The images that
+/// `dataset accept` has covered are known by digests, since their names may name patients.
 pub(crate) const TABLE: &str = "
     CREATE TABLE IF NOT EXISTS version_losses (
         label TEXT NOT NULL, version INTEGER NOT NULL, lines TEXT NOT NULL,
         PRIMARY KEY (label, version)
-    );";
+    );
+    CREATE TABLE IF NOT EXISTS accepted_losses (loss TEXT PRIMARY KEY) WITHOUT ROWID;";
 
 /// The images of a source that cannot be read.
 #[derive(Default)]
@@ -60,6 +62,37 @@ impl LostImages {
         };
         open.retain(|loss| !dictionary.accepts(loss) && !is_old(loss));
         Ok(LostImages { count, open })
+    }
+
+    /// Closes the losses that the steward has accepted earlier, or does now with the details of
+    /// their fault. They must stay closed, since the source shows them at every reading.
+    pub(crate) fn settle(
+        &mut self,
+        store: &Store,
+        label: Slug,
+        accepted: Option<&str>,
+    ) -> Result<(), StoreError> {
+        let digest = |loss: &Loss| {
+            let parts =
+                [label.as_str().as_bytes(), loss.file.as_bytes(), &loss.bytes.to_be_bytes()];
+            Digest::of("medveil/accepted-loss/1", &parts).to_string()
+        };
+        for loss in std::mem::take(&mut self.open) {
+            let sql = "SELECT 1 FROM accepted_losses WHERE loss = ?1";
+            if store.db.query_row(sql, [digest(&loss)], |_| Ok(())).optional()?.is_none() {
+                self.open.push(loss);
+            }
+        }
+
+        if self.fault().is_some_and(|fault| accepted == Some(&fault.details)) {
+            for loss in std::mem::take(&mut self.open) {
+                store.db.execute(
+                    "INSERT OR IGNORE INTO accepted_losses VALUES (?1)",
+                    [digest(&loss)],
+                )?;
+            }
+        }
+        Ok(())
     }
 
     /// Why the export waits. Only the details, which are for the steward, name the files.

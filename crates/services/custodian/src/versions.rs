@@ -198,8 +198,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut input = settings.path.local().unwrap_or(&folder);
 
         // A version that is already registered must be copied as it is, with all its losses.
-        let images = LostImages::find((input, &sources), before, settings.label, &self.settings)?;
-        let fault = images.fault().filter(|fault| accepted != Some(&fault.details));
+        let mut images =
+            LostImages::find((input, &sources), before, settings.label, &self.settings)?;
+        images.settle(&self.store, settings.label, accepted)?;
+        let fault = images.fault();
         if fault.is_some() && copied == latest {
             return Ok(fault);
         }
