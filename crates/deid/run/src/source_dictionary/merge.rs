@@ -33,8 +33,8 @@ impl MergedDictionary {
         let mut sides = [base, saved, edited].map(|side| {
             BTreeMap::from_iter(side.tables().iter().map(|it| (it.file.clone(), it.clone())))
         });
-        follow_exports(&mut sides, edited);
-        follow_exports(&mut sides, saved);
+        follow_exports(&mut sides, base, edited);
+        follow_exports(&mut sides, base, saved);
         let files: BTreeSet<&String> = sides.iter().flat_map(BTreeMap::keys).collect();
         let tables = files.into_iter().filter_map(|file| {
             merge_table(sides.each_ref().map(|side| side.get(file)), &mut conflicts)
@@ -66,10 +66,10 @@ fn only_change<T: PartialEq>(base: T, saved: T, edited: T) -> Option<T> {
 }
 
 /// Gives the entries of all sides the files and headers of a later export that `side` has seen.
-fn follow_exports(sides: &mut [BTreeMap<String, Table>; 3], side: &Schema) {
-    let gone = sides[0].values().filter(|table| side.table(&table.file).is_none());
+fn follow_exports(sides: &mut [BTreeMap<String, Table>; 3], base: &Schema, side: &Schema) {
+    let gone = base.tables().iter().filter(|table| side.table(&table.file).is_none());
     let gone = Vec::from_iter(gone.cloned());
-    let new = side.tables().iter().filter(|table| !sides[0].contains_key(&table.file));
+    let new = side.tables().iter().filter(|table| base.table(&table.file).is_none());
     let new = new.map(|it| ExportedTable { files: [&it.file; 2], headers: file_headers(it) });
     let new = Vec::from_iter(new);
 
