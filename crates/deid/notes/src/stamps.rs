@@ -146,7 +146,10 @@ mod tests {
     #[test]
     fn weekdays_move_with_the_dates_of_their_note() {
         for (note, expected) in [
-            ("Seen 2024-03-05 (Tue), O2 sat 95%.", "Seen 2024-03-15 (Fri), O2 sat 95%."),
+            (
+                "Seen on 2024-03-05 (Tuesday), oxygen sat 95%.",
+                "Seen on 2024-03-15 (Friday), oxygen sat 95%.",
+            ),
             ("2024年3月5日 周二入院，星期五出院。", "2024年3月15日 周五入院，星期一出院。"),
             ("2024年3月5日起每周三次透析。", "2024年3月15日起每周三次透析。"),
         ] {

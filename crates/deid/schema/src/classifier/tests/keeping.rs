@@ -47,6 +47,12 @@ fn large_measurements_get_no_pseudonyms() {
 }
 
 #[test]
+fn a_count_of_contacts_is_neither_a_telephone_nor_a_key() {
+    let count = |row: u64| if row == 7 { 1160 } else { mix(SEED, row) % 4 * (row % 30) };
+    assert_eq!(judged("contact_number", |_, row| count(row).to_string()).0, None);
+}
+
+#[test]
 fn what_follows_from_a_date_stays_open() {
     for values in [["-04:00", "-05:00"], ["EST", "EDT"], ["星期一", "星期四"]] {
         let (kind, sign) = judged("q7", |_, row| values[row as usize % 2].to_owned());
@@ -68,7 +74,7 @@ fn a_flag_for_summer_time_stays_open() {
 
 #[test]
 fn unknown_words_are_places_only_if_they_stay_with_the_patient() {
-    let word = |number: u64| format!("zarv{}th", char::from(b'a' + (number % 9) as u8));
+    let word = |number: u64| format!("korv{}th", char::from(b'a' + (number % 9) as u8));
     assert_eq!(judged("q7", |patient, _| word(patient)).1, Some(Clue::PlaceLike));
     assert_eq!(judged("q7", |_, row| word(mix(SEED, row))).1, None);
 }
