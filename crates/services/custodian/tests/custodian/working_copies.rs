@@ -68,6 +68,11 @@ fn a_search_finds_no_row_while_a_source_is_copied_released_and_audited() {
 fn the_readable_copies_of_an_earlier_program_are_encrypted_at_the_start() {
     let world = World::new(20);
     world.keeper().turn().unwrap();
+
+    // Its release keeps the first version.
+    let world = world.consenting(1..=20);
+    let request = world.granted();
+    world.keeper().turn().unwrap();
     fs::write(world.home.path().join("data/more.csv"), table(30..=31)).unwrap();
     world.keeper().turn().unwrap();
 
@@ -75,19 +80,18 @@ fn the_readable_copies_of_an_earlier_program_are_encrypted_at_the_start() {
     let (folder, first) = (world.settings().folder, copy(&world, 1));
     fs::write(&first, table(1..=20)).unwrap();
     fs::remove_file(folder.join(format!("sources/{LABEL}.key-path"))).unwrap();
-    assert_eq!(readable(&folder, &planted()).len(), 2);
+    let shared = readable(&folder, &planted());
+    assert_eq!(shared.len(), 2);
     let copied = || first.parent().unwrap().metadata().unwrap().modified().unwrap();
     let before = copied();
 
-    let world = world.consenting(1..=20);
+    drop(world.keeper());
     assert_eq!(readable(&folder, &planted()), [] as [PathBuf; 0]);
-    let request = world.granted();
-    world.keeper().turn().unwrap();
     assert_eq!(audited(&world, request, 20).verdict, Verdict::Passed);
     #[cfg(unix)]
     {
         use std::os::unix::fs::MetadataExt as _;
-        let [one, other] = [1, 2].map(|version| copy(&world, version).metadata().unwrap().ino());
+        let [one, other] = [0, 1].map(|at| shared[at].metadata().unwrap().ino());
         assert_eq!((one, copied()), (other, before));
     }
 }
