@@ -1,4 +1,4 @@
-//! Finds the rows that their own table doubts or takes back. A credential would turn them into facts.
+//! Finds the rows that their table doubts or takes back. A credential would make facts of them.
 
 use medveil_clinical_record::tables::code_meaning;
 use medveil_clinical_record::{Standing, State};

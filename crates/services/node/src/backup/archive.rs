@@ -1,4 +1,4 @@
-//! The content of a backup: files and their names in one stream, encrypted like an object in custody.
+//! The content of a backup: files and their names in one stream, encrypted as in custody.
 //!
 //! ```text
 //! stream    (1 · entry · content)* · 0        entries in Borsh

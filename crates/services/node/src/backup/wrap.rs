@@ -2,7 +2,7 @@
 //!
 //! | key | method |
 //! |---|---|
-//! | Ed25519 | HPKE to the same point in Montgomery form (RFC 7748, 4.1), as age does for SSH keys |
+//! | Ed25519 | HPKE to the same point in Montgomery form (RFC 7748, 4.1) |
 //! | SM2 | ephemeral Diffie-Hellman as in RFC 8998, then the envelope's HKDF-SM3 and SM4-GCM |
 
 use std::io::{Read as _, Write as _};
