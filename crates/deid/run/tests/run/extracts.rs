@@ -235,7 +235,7 @@ fn unknown_columns_are_judged_by_their_values() {
         let (arm, name) = [("obs", "Laura Brown"), ("lev", "Peter Young")][n % 2];
         format!(
             "{n},{},{arm},{},{},{name},{}",
-            n * 37,
+            n * n % 23 * 37,
             310_100 + n % 3,
             7_310_042 + n * 977,
             date(n)

@@ -51,6 +51,7 @@ pub(crate) fn note_signs(tables: &[Draft], assessments: &mut [Assessment]) {
                     is_reference: draft.table.reference,
                 };
                 let is_tested = field.origin != Origin::Standard
+                    && !column.reviewed
                     && !draft.table.reference
                     && column.value_type != ValueType::Public;
                 let objection = || is_tested.then(|| super::keeping::objection(draft, at))?;
