@@ -59,9 +59,9 @@ fn is_public_code(cell: &str, columns: usize) -> bool {
     let (prefix, rest) = cell.split_at(digits);
     let is_counter = rest.parse().is_ok_and(|number: usize| number <= columns);
     let form: String = form(cell).collect();
-    PREFIXES.split(' ').any(|known| known == prefix)
+    PREFIXES.split(' ').any(|known| known.eq_ignore_ascii_case(prefix))
         || COUNTERS.split(' ').any(|known| known.eq_ignore_ascii_case(prefix)) && is_counter
-        || prefix.starts_with("ENS") && rest.len() >= 11
+        || prefix.to_ascii_uppercase().starts_with("ENS") && rest.len() >= 11
         || prefix.starts_with('C') && rest.contains("orf")
         || cell.ends_with("_at")
         || is_classified(&form)
@@ -97,7 +97,7 @@ fn is_digits(text: &str) -> bool {
 }
 
 /// What precedes the digits of variants, probes, transcripts, genes and terms of ontologies.
-const PREFIXES: &str = "rs cg chr chrX: chrY: ILMN_ NM_ NR_ XM_ LOC LINC KIAA hsa-miR- hsa-mir- \
+const PREFIXES: &str = "rs cg chr chrX: chrY: ILMN_ NM_ NR_ XM_ LOC LINC KIAA hsa-miR- \
     HGNC: HP: GO: HMDB";
 /// What programs put before the number of a column.
 const COUNTERS: &str = "v x var col pc f snp";
@@ -127,6 +127,7 @@ mod tests {
             assert!(is_read(first, |at| format!("rs{}", 429_358 + 977 * at)));
             assert!(is_read(first, |at| format!("ENSG{:011}", 141_510 + 13 * at)));
             assert!(is_read(first, |at| format!("cg{:08}", 29 + 4099 * at)));
+            assert!(is_read(first, |at| format!("RS{}", 1_042_522 + 977 * at)));
             assert!(is_read(first, |at| format!("V{at}")));
             assert!(is_read(first, |at| format!("{}{:02}.9", letter(at), at % 100)));
             assert!(is_read(first, |at| format!("{}-0.0", 20_000 + at)));
