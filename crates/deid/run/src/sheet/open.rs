@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::action::Change;
-use medveil_schema::{Assessment, Clue, Form, Schema, Table};
+use medveil_schema::{Assessment, Clue, Form, Schema, Table, is_snomed};
 use medveil_words::{Text, Words};
 
 use super::doubts::{self, ExposedColumn};
@@ -88,7 +88,14 @@ impl<'a> OpenColumns<'a> {
 
     /// Why a column that leaves readable may identify.
     fn suspicion(&self, table: &Table, at: usize, found: Option<&Assessment>) -> Option<Words> {
-        let forms: BTreeSet<Form> = self.samples.forms(&table.file, at).usual();
+        let mut forms: BTreeSet<Form> = self.samples.forms(&table.file, at).usual();
+
+        // A long SNOMED CT code looks like an identity number, but only codes all pass its check.
+        let is_coded = || self.samples.values(&table.file, at).into_iter().all(is_snomed);
+        if forms.contains(&Form::Identifier) && is_coded() {
+            forms.remove(&Form::Identifier);
+        }
+
         let column = ExposedColumn {
             model: &table.columns[at],
             forms: &forms,

@@ -155,7 +155,8 @@ pub(crate) fn withhold_open(
     for (index, table) in model.tables().iter().enumerate() {
         let sampled = samples.headers(&table.file).len();
         for (at, column) in table.columns.iter().enumerate().take(sampled) {
-            if !unconfirmed.has_column(&table.file, &column.name) {
+            // An answer to a question does not confirm a column, but somebody has decided about it.
+            if column.reviewed || !unconfirmed.has_column(&table.file, &column.name) {
                 continue;
             }
             let handling = ColumnHandling::new(plan, table, column);
