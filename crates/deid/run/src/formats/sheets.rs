@@ -6,7 +6,7 @@ use std::path::Path;
 use medveil_deid_core::job::Job;
 use medveil_schema::{Inclusion, StatedLayout};
 use medveil_scratch::Content;
-use medveil_sheets::{Area, SpooledTable, Workbook};
+use medveil_sheets::{Area, Sheet, SpooledTable, Workbook};
 use medveil_table::{Csv, TableFormat};
 
 use super::Format;
@@ -81,8 +81,20 @@ pub(crate) fn add(
 
     // An answer for one sheet leaves the names of the others as they are.
     let is_alone = tables.len() == 1 && !skips_table;
+    tables.append(&mut added);
+    add_tables((path, name), tables, is_alone, hidden, sources)
+}
+
+/// Adds a source for each table. If the first `is_alone`, it has the name of its workbook.
+fn add_tables(
+    (path, name): (&Path, &str),
+    tables: Vec<(Sheet, SpooledTable, StatedLayout)>,
+    is_alone: bool,
+    mut hidden_sheets: Vec<String>,
+    sources: &mut Sources,
+) -> Result<(), SourceError> {
     let mut taken: Vec<String> = Vec::new();
-    for (at, (sheet, table, layout)) in tables.into_iter().chain(added).enumerate() {
+    for (at, (sheet, table, layout)) in tables.into_iter().enumerate() {
         let (own_path, name) = match is_alone && at == 0 {
             true => (path.to_owned(), book_file(name)),
             false => {
@@ -92,7 +104,7 @@ pub(crate) fn add(
             }
         };
         let mut source = Source { layout, ..Source::new(own_path, name, Format::Csv, 0) };
-        source.hidden.sheets = std::mem::take(&mut hidden);
+        source.hidden.sheets = std::mem::take(&mut hidden_sheets);
         fill(&mut source, table, sources.layouts.is_as_seen).map_err(|it| read_error(path, it))?;
         if source.hidden.rows > 0 {
             let part = Part::HiddenRows(source.hidden.rows);
