@@ -141,7 +141,10 @@ fn a_cell_of_10_mb_is_refused_unless_it_is_allowed() {
     let text = format!("pid,note\n{MARK},{cell}\n");
     let home = home();
     home.write("t.csv", &text);
-    home.write("bad.toml", PLAN);
+    home.write(
+        "bad.toml",
+        format!("{PLAN}[[rule]]\nmatch = {{ column = 'note' }}\naction = 'keep'\n"),
+    );
     let args =
         ["deid", "t.csv", "--plan", "bad.toml", "--key", "k.key", "--study", "s", "--out", "out"];
     unusable(&home, &home.run(&args), &["row 2", "longer than 4000000 bytes", "--max-record"]);

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::action::Change;
-use medveil_schema::{Assessment, Clue, Form, Schema, Table, is_snomed};
+use medveil_schema::{Assessment, Clue, Form, Schema, Table, dates, is_snomed};
 use medveil_words::{Text, Words};
 
 use super::doubts::{self, ExposedColumn};
@@ -68,7 +68,8 @@ impl<'a> OpenColumns<'a> {
             && distinct == 1
             && table.link().is_some()
             && !model.export_stamp
-            && self.samples.filled(&table.file, at) >= MANY_ROWS;
+            && self.samples.filled(&table.file, at) >= MANY_ROWS
+            && !self.has_only_placeholders(table, at);
         let suspicion = suspicion.or((is_stamp && !is_confirmed).then(|| ONE_DAY.into()));
 
         // The table's line has the doubts about a key.
@@ -84,6 +85,12 @@ impl<'a> OpenColumns<'a> {
             doubt: doubt.filter(|it| it.subject != DoubtSubject::Other || suspicion.is_none()),
             suspicion,
         }
+    }
+
+    /// A day that means "none" is never shifted, and so reveals no shift.
+    fn has_only_placeholders(&self, table: &Table, at: usize) -> bool {
+        let mut values = self.samples.values(&table.file, at).into_iter();
+        values.all(|value| dates::day(value).is_some_and(dates::is_placeholder))
     }
 
     /// Why a column that leaves readable may identify.

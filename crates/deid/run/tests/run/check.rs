@@ -296,7 +296,7 @@ fn other_codings_of_quasi_identifiers_do_not_undo_k() {
 
 #[test]
 fn unmeasured_requirement_is_not_met_and_raises_questions() {
-    let rows = (0..60).map(|row| format!("{},{},{}.5", 500 + row, row * 7 % 5, row));
+    let rows = (0..60).map(|row| format!("{},{},{}.5", 500 + row, row * 7 % 5, row * 37 % 61));
     let extract = Extract::new().table("t", "patient_id,zq,ldl", rows);
     let released = extract.run(CONTROLLED).unwrap();
     assert_eq!(released.report.verdict, Verdict::NotMeasured);

@@ -300,7 +300,10 @@ fn a_duration_that_is_new_in_a_later_release_is_emptied() {
         assert!(is_emptied(&hospital, "second", 2), "{later:?}");
         assert!(later.len() == 1 || !is_emptied(&hospital, "second", 4), "{later:?}");
         hospital.forget();
-        hospital.release("alone", &follow_up(later, 2));
+        let (files, mut options) = (follow_up(later, 2), hospital.options());
+        let inputs = hospital.write("alone", &files);
+        options.schema = Some(runs::answering_open(&hospital.1(), &inputs));
+        hospital.try_release("alone", &files, hospital.1(), options).unwrap();
         assert!(!is_emptied(&hospital, "alone", 2), "{later:?}");
     }
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::detect::Language;
+use medveil_deid_core::extract::Extract;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_run::sheet::Sheet;
@@ -47,6 +48,12 @@ pub fn answering_open(plan: &Plan, inputs: &[PathBuf]) -> Schema {
     }
     tables.retain(|table| !table.columns.is_empty());
     Schema::new(tables)
+}
+
+/// Like [`release`], after [`answering_open`].
+pub fn release_answered(plan: &Plan, inputs: &[PathBuf], out: &Path, job: &Job<'_>) -> Released {
+    let answers = Extract::declared(answering_open(plan, inputs));
+    release_for(plan, &study(plan, "answered").with_extract(answers), [0; 32], inputs, out, job)
 }
 
 /// The study of that name.
