@@ -5,6 +5,7 @@
 
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Class;
 use medveil_errors::{Message, message};
 use medveil_schema::{Inclusion, Schema, Table, table_name};
 use medveil_words::{Words, counted, words};
@@ -134,8 +135,8 @@ impl Source {
         Ok(())
     }
 
-    /// The variables of the table's model that stay behind. A key still becomes a pseudonym, since
-    /// patients and joins depend on it.
+    /// The variables of the table's model that stay behind. An identifying key still becomes a
+    /// pseudonym, since patients and joins depend on it.
     pub fn hidden_variables(&self, model: &Table) -> Vec<usize> {
         let hidden = self.hidden.positions.iter().filter_map(|at| model.columns.get(*at));
         let hidden = Vec::from_iter(hidden.map(|column| &column.name));
@@ -146,7 +147,8 @@ impl Source {
         let is_hidden = |at: &usize| {
             let column = &model.columns[*at];
             let hosts = column.place.iter().flat_map(|place| place.hosts());
-            let is_key = link == Some(&column.name) || column.key.is_some();
+            let identifies = column.kind.is_some_and(|it| it.class() == Class::DirectIdentifier);
+            let is_key = link == Some(&column.name) || column.key.is_some() && identifies;
             !is_key && hosts.chain([&column.name]).any(|name| hidden.contains(&name))
         };
         (0..model.columns.len()).filter(is_hidden).collect()
