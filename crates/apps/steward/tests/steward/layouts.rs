@@ -103,7 +103,7 @@ fn a_hidden_column_and_a_hidden_sheet_stay_behind_although_all_is_confirmed() {
         fill(book.add_worksheet().set_name("Earlier").unwrap().set_hidden(true), 0, &visits(0..30));
     });
     confirm(&home, "");
-    assert!(release(&home, "a").contains("withheld: C"));
+    assert!(release(&home, "a").contains("are keys: C"));
     assert!(!text(&home, "a/cohort.xlsx").contains(".5") && !home.path("a/cohort").exists());
 
     confirm(&home, "--layout cohort.hidden-columns=read --layout Earlier.sheet=read");

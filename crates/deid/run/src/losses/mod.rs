@@ -93,7 +93,17 @@ impl OpenLosses {
 
 impl Coded for OpenLosses {
     fn to_message(&self) -> Message {
-        let text = self.causes();
+        let mut text = self.causes();
+        // An option would apply to the other files of the folder too.
+        if self.0.iter().any(|loss| loss.cause.code() == "table.no_header") {
+            let advice = phrase!(
+                "for one table: medveil review INPUT --schema DICTIONARY --layout TABLE.header=yes \
+                 (or `no`, or TABLE.skip-rows=N)",
+                "只针对一张表：medveil review 输入 --schema 源数据字典 --layout 表名.header=yes\
+                 （或 `no`，或 表名.skip-rows=N）"
+            );
+            text = with_line(&text, &advice);
+        }
         let advice = phrase!(
             "repair the input, or accept a file's loss: medveil review INPUT --schema DICTIONARY \
              --by NAME --accept-loss FILE",
