@@ -11,7 +11,7 @@ use medveil_custodian::*;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::plan::{Plan, Rule};
+use medveil_deid_core::plan::{Match, Plan, Rule, Unmatched};
 use medveil_deid_core::study::MasterKey;
 use medveil_ledger::action::*;
 use medveil_ledger::state::custody::Custody;
@@ -194,7 +194,7 @@ pub struct World {
     /// The setting `known`.
     pub known: Option<PathBuf>,
     /// Whether the steward [confirms](World::confirm) each export before the custodian starts, if
-    /// the plan goes by kinds. A plan that names its columns needs no dictionary.
+    /// the plan has general rules. A plan that names its columns needs no dictionary.
     pub has_steward: bool,
     /// The handles by the numbers of the patients, counted from 1.
     pub handles: BTreeMap<u8, AccountId>,
@@ -396,9 +396,13 @@ impl World {
 
     pub fn keeper_with(&self, hook: Hook, book: Book) -> Keeper {
         let is_mapped = self.home.path().join("plans/mappings").exists();
-        let goes_by_kinds =
-            !self.plan.kinds().is_empty() || self.plan.rules.iter().any(Rule::infers);
-        if self.has_steward && goes_by_kinds && !is_mapped {
+        let is_general = |rule: &Rule| match &rule.matcher {
+            Match::Column(name) => name.contains('*'),
+            other => matches!(other, Match::Kind(_)),
+        };
+        let needs_dictionary =
+            self.plan.head.unmatched == Unmatched::Keep || self.plan.rules.iter().any(is_general);
+        if self.has_steward && needs_dictionary && !is_mapped {
             // A broken export is for the custodian to refuse.
             self.confirm();
         }
