@@ -1,4 +1,4 @@
-//! The patients who have withdrawn from a study. Every format asks here before it releases a record.
+//! The patients who have withdrawn from a study. Every format asks here before releasing a record.
 
 use std::sync::Arc;
 

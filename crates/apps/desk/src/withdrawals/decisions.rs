@@ -137,7 +137,8 @@ fn advice(look: &Look, status: Status) -> &'static str {
         Status::Ambiguous => look.say(
             "Check that name and number agree, and give each patient a line with only their \
              number. Or choose those who have withdrawn, and then dismiss this line.",
-            "请核对姓名与编号是否相符，每行只写一名患者的编号；也可以先选出已撤回的患者，再忽略此行。",
+            "请核对姓名与编号是否相符，每行只写一名患者的编号；\
+             也可以先选出已撤回的患者，再忽略此行。",
         ),
         Status::Duplicate => look.say(
             "Another record shares a number with this patient. If it is the same person's, it is \

@@ -88,8 +88,8 @@ impl Withdrawals {
         let is_earlier = |line: &Line| line.status.holds() && line.position.is_none();
         let causes = match self.lines.iter().any(is_earlier) {
             true => phrase!(
-                "{causes}; a corrected list replaces such an earlier line only for the same export, \
-                 and otherwise `dismiss:` with its text ends it",
+                "{causes}; a corrected list replaces such an earlier line only for the same \
+                 export, and otherwise `dismiss:` with its text ends it",
                 "{causes}；更正后的清单只有用于同一批导出数据时才会取代此前的行，\
                  否则须写 `忽略：` 加上该行原文"
             ),
@@ -195,8 +195,8 @@ impl Status {
                  若此人还不是患者，请在行首加上 `忽略：`"
             ),
             Self::Ambiguous => phrase!(
-                "it does not name exactly one patient, or its name and number disagree, so check it \
-                 and give each patient a line with only their number, or with its column as in \
+                "it does not name exactly one patient, or its name and number disagree, so check \
+                 it and give each patient a line with only their number, or with its column as in \
                  `mrn: 1007`",
                 "无法确定唯一的患者，或姓名与编号不符，请核对后每行只写一个编号，\
                  或注明所在列，如 `病案号: 1007`"

@@ -177,8 +177,8 @@ const SEPARATORS: [char; 3] = [',', ';', '\t'];
 const HEADINGS: &str = "id ids no number numbers mrn ssn nhs patient patients record hospital name \
     first last date birth of dob reason note withdrawn withdrawal withdrawals list";
 /// A word comes before any that it begins with.
-const CHINESE_HEADINGS: &str = "患者 病人 身份证 证件 病案 病历 住院 门诊 就诊 医保 卡 编号 号码 号 序号 \
-    姓名 出生 日期 时间 原因 备注 撤回 同意 名单 清单";
+const CHINESE_HEADINGS: &str = "患者 病人 身份证 证件 病案 病历 住院 门诊 就诊 医保 卡 编号 \
+    号码 号 序号 姓名 出生 日期 时间 原因 备注 撤回 同意 名单 清单";
 const DISMISSALS: [&str; 2] = ["dismiss:", "忽略:"];
 
 /// A line that reaches this length is not understood, and so holds the release.

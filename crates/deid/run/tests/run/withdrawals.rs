@@ -99,7 +99,8 @@ fn records_of(patients: &[u32]) -> Vec<Input> {
     };
     let message = |at| {
         format!(
-            "MSH|^~\\&|HIS||||20240301||ADT^A01|M{at}|P|2.5.1\rPID|1||P73{at:03}^^^HIS^PI||||{}03{:02}|{}\r",
+            "MSH|^~\\&|HIS||||20240301||ADT^A01|M{at}|P|2.5.1\r\
+             PID|1||P73{at:03}^^^HIS^PI||||{}03{:02}|{}\r",
             birth(at),
             1 + at % 28,
             sex(at)

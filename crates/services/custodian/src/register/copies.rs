@@ -177,8 +177,8 @@ impl<'a> Splits<'a> {
         Ok(!refuser.contains(patient) && !refuser.is_disjoint(&joined))
     }
 
-    /// The ids among `joined` that `source` named before its dataset stated an issuer, or before its
-    /// patient left the exports.
+    /// The ids among `joined` that `source` named before its dataset stated an issuer, or before
+    /// its patient left the exports.
     fn named_earlier(
         &self,
         source: &str,

@@ -168,13 +168,13 @@ impl<'a> Standings<'a> {
 
     fn refusal(&self, refusal: &RecordedDecision, form: Option<&RecordedDecision>) -> Markup {
         let (look, day) = (self.look, date(refusal));
-        let (en, zh) = match refusal.kind {
-            DecisionKind::Superseded => ("narrower consent", "范围更窄的授权"),
-            DecisionKind::Objection => ("objection", "拒绝"),
-            _ => ("withdrawal", "撤回"),
+        let kind = match refusal.kind {
+            DecisionKind::Superseded => look.say("narrower consent", "范围更窄的授权"),
+            DecisionKind::Objection => look.say("objection", "拒绝"),
+            _ => look.say("withdrawal", "撤回"),
         };
         let (en, zh) =
-            (format!("The {en} of {day} overrules it. "), format!("以 {day} 的{zh}为准。"));
+            (format!("The {kind} of {day} overrules it. "), format!("以 {day} 的{kind}为准。"));
         let is_same_day = form.is_some_and(|form| form.date_ms == refusal.date_ms);
         let is_later = form.is_none_or(|form| form.date_ms > refusal.date_ms);
         let advice = match refusal.kind {

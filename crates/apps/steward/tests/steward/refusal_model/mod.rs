@@ -1,6 +1,6 @@
 //! The life of withdrawals in a study and in a hosted study, checked against a reference model.
 //!
-//! A seed draws some months. In each, the front desk sends a list, and the hospital an export. Then:
+//! A seed draws some months. In each, the front desk sends a list and the hospital an export. Then:
 //!
 //! 1. the list holds the release exactly if a line names no known patient, even if the next run
 //!    omits the list;
