@@ -221,7 +221,8 @@ fn a_release_is_checked_together_with_the_earlier_ones() {
 
         // It also reveals who has left, in the same study and in another one.
         home.write("t.csv", "patient_id,sex,dose\nP1,F,1\nP2,F,2\nP4,M,4\nP5,M,5\nP6,M,6\n");
-        let said = release(&home, &["t.csv"], "out", &february);
+        let complete = [&february[..], &["--exports", "complete"]].concat();
+        let said = release(&home, &["t.csv"], "out", &complete);
         assert!(said.code == Some(1) && said.stderr.contains("1 of 6"), "{}", said.all());
     }
 }
