@@ -97,10 +97,12 @@ fn live<K: Keeper>(months: &[Month]) {
         let mut findable = known.clone();
         findable.extend(export.rows.iter().filter(|_| K::SEES_EXPORT));
         let (mut sent, mut corrected) = (String::new(), String::new());
+        let mut needs_steward = false;
         for event in events {
             let Some([line, correction]) = event.lines(&findable, (&known, &refusers)) else {
                 continue;
             };
+            needs_steward |= line != correction && !event.names_one_of(&export.rows);
             sent += &format!("{line}\r\n");
             corrected += &format!("{correction}\r\n");
             event.apply(&mut refusers);
@@ -109,9 +111,12 @@ fn live<K: Keeper>(months: &[Month]) {
         let list = Some(&*sent).filter(|_| !sent.is_empty());
         let is_delivered = keeper.deliver(export, list, &refusers);
         assert_eq!(is_delivered, sent == corrected, "the wrong list holds the release");
-        if !is_delivered {
+        if needs_steward {
             assert!(!keeper.deliver(export, None, &refusers), "a run without the list passes");
             assert!(keeper.deliver(export, Some(&corrected), &refusers), "the hold never ends");
+        } else if !is_delivered {
+            // A hosted study gets its list first, and finds a newcomer when it loads the export.
+            assert!(keeper.deliver(export, None, &refusers), "a line that is found still holds");
         }
         known.extend(&export.rows);
     }

@@ -62,6 +62,14 @@ impl Event {
         }
     }
 
+    /// Whether its line has a right number of one of these people.
+    pub fn names_one_of(&self, people: &People) -> bool {
+        match self {
+            Event::Withdraws(_, Spelling::Mistyped) | Event::Greeting => false,
+            Event::Withdraws(person, _) | Event::ConsentsAgain(person) => people.contains(person),
+        }
+    }
+
     pub fn apply(&self, refusers: &mut People) {
         match self {
             Event::Withdraws(person, _) => _ = refusers.insert(*person),
