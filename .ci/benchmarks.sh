@@ -67,7 +67,8 @@ section_computation() {
 section_delivery() {
   synthesise 33000
   start_consortium 4
-  measure_nodes medveil dataset add 33000 --label records --dir net/hospital-1
+  medveil review 33000 --schema columns.toml --by Lin --set unanswered=remove --confirm all >/dev/null
+  measure_nodes medveil dataset add 33000 --schema columns.toml --label records --dir net/hospital-1
   tail -n +2 33000/patients.csv | cut -d, -f1 | consents >consents.csv
   medveil consent import consents.csv --form-of form.pdf --dir net/hospital-1
   measure_nodes medveil contract publish --label research --template clinical-research \

@@ -6,7 +6,7 @@ source "${BASH_SOURCE[0]%/*}/tutorial.sh"
 
 commands=$(commands "$1")
 # From founding to the withdrawal, without the command that makes up the data.
-(($(grep '^medveil ' <<<"$commands" | grep -vc '^medveil synth ') <= 25))
+(($(grep '^medveil ' <<<"$commands" | grep -vc '^medveil synth ') <= 26))
 eval "$commands"
 
 (($(wc -l <release/patients.csv) == 1 + 98))

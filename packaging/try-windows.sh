@@ -25,11 +25,11 @@ test_releases_equal_those_of_linux() {
 
 test_packed_tables_and_notes_equal_those_of_linux() {
   local system input
-  mkdir -p packed notes/ward
+  mkdir -p packed notes/nursing
   cp "$root"/crates/deid/{sheets/tests/visits.xls,run/tests/release-0.1.0/raw/labs.parquet} packed
   gzip <in/patients.csv >packed/patients.csv.gz
   python3 -m zipfile --create packed/export.zip in/diagnoses.csv
-  printf '患者张三，电话13812345678。\r\n血糖稳定。\n' >notes/ward/note.txt
+  printf '患者张三，电话13812345678。\r\n血糖稳定。\n' >notes/nursing/note.txt
   for system in linux windows; do
     mkdir "$system"
     for input in packed/*; do

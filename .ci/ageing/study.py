@@ -30,7 +30,8 @@ class Study:
 
         (consortium.folder / "source").mkdir()
         self.export(FIRST_PATIENTS)
-        consortium.run(f"dataset add source --label records --dir {OWNER}")
+        consortium.run("review source --schema columns.toml --by Lin --set unanswered=remove --confirm all")
+        consortium.run(f"dataset add source --schema columns.toml --label records --dir {OWNER}")
         consortium.run(f"consent import consents.csv {FORM}")
         consortium.run(
             f"contract publish --label study --template clinical-research --plan research-cohort "

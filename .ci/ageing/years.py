@@ -121,15 +121,17 @@ def time_join(consortium: Consortium) -> float:
 
 def time_restore(consortium: Consortium) -> float:
     """Replaces the owner's whole folder by its backup."""
+    consortium.run(f"node recovery-key --dir {OWNER} --out recovery.key")
     consortium.run(f"node backup --dir {OWNER} --out backup")
     consortium.stop(OWNER)
     shutil.rmtree(consortium.folder / OWNER)
     start = time.monotonic()
-    consortium.run(f"node restore --from backup --dir {OWNER}")
+    consortium.run(f"node restore --from backup --recovery-key recovery.key --dir {OWNER}")
     consortium.start(OWNER)
     elapsed = time.monotonic() - start
 
     shutil.rmtree(consortium.folder / "backup")
+    (consortium.folder / "recovery.key").unlink()
     return elapsed
 
 

@@ -176,7 +176,8 @@ start_study() {
     echo patient,decision,purpose,date,form
     printf '%s,consent,health-research,2025-03-01,v1\n' "${patients[@]}"
   } >hospital-1/srv/medveil/consents.csv
-  as hospital-1 dataset add extract --label records --dir hospital-1 \
+  as hospital-1 review extract --schema columns.toml --by Lin --set unanswered=remove --confirm all
+  as hospital-1 dataset add extract --schema columns.toml --label records --dir hospital-1 \
     --title "Primary care" --title-zh 基层诊疗记录 --description "Synthetic patients."
   as hospital-1 consent import consents.csv --form-of paper.pdf --dir hospital-1
   as hospital-1 contract publish --label research --template clinical-research \

@@ -12,6 +12,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::job::Job;
 use medveil_omop::Mapping;
+use medveil_scratch::Storage;
 
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments = Vec::from_iter(std::env::args().skip(1));
@@ -28,7 +29,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     };
     std::fs::DirBuilder::new().mode(0o700).create(out)?;
     let mapped = Mapping::load(mapping)
-        .and_then(|mapping| medveil_omop::map(&[source.into()], &mapping, out.as_ref(), &job))
+        .and_then(|mapping| {
+            medveil_omop::map(&[source.into()], &mapping, out.as_ref(), &Storage::Plain, &job)
+        })
         .map_err(|error| error.to_string())?;
     for line in mapped.coverage.lines().iter().chain(&mapped.balance.lines()) {
         writeln!(std::io::stdout(), "{line}")?;

@@ -1,28 +1,32 @@
 //! Writes a table as CSV in UTF-8. No cell is one that a spreadsheet would run as a formula.
 
-use std::fs::File;
-use std::io::{BufWriter, Write as _};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::csv::dialect::{Around, Dialect};
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::csv::write::{neutralised, write_field};
 use medveil_errors::{Coded as _, Message};
+use medveil_scratch::{NewFile, Storage};
 
 pub(crate) struct CsvFile {
     path: PathBuf,
-    file: BufWriter<File>,
+    file: NewFile,
     dialect: Dialect,
     line: Vec<u8>,
 }
 
 impl CsvFile {
-    pub(crate) fn create(path: &Path, header: &[&str]) -> Result<CsvFile, Message> {
-        let file = File::create(path).map_err(file_error(path))?;
+    pub(crate) fn create(
+        path: &Path,
+        header: &[&str],
+        storage: &Storage,
+    ) -> Result<CsvFile, Message> {
+        let file = storage.create(path).map_err(file_error(path))?;
         let (encoding, around) = (Encoding::Utf8, Around::default());
         let mut created = CsvFile {
             path: path.to_owned(),
-            file: BufWriter::with_capacity(1 << 16, file),
+            file,
             dialect: Dialect { encoding, mark: false, delimiter: b',', header: true, around },
             line: Vec::new(),
         };
@@ -46,8 +50,8 @@ impl CsvFile {
         self.file.write_all(&self.line).map_err(file_error(&self.path))
     }
 
-    pub(crate) fn finish(mut self) -> Result<(), Message> {
-        self.file.flush().map_err(file_error(&self.path))
+    pub(crate) fn finish(self) -> Result<(), Message> {
+        self.file.finish().map(drop).map_err(file_error(&self.path))
     }
 }
 

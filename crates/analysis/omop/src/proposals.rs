@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::job::Job;
 use medveil_errors::Message;
 use medveil_identifiers::value::folded;
+use medveil_scratch::Storage;
 
 use crate::csv::CsvFile;
 use crate::mapper::{Unmapped, unmapped};
@@ -69,7 +70,7 @@ pub fn propose(
     job: &Job<'_>,
 ) -> Result<Vec<Proposals>, Message> {
     let mut tables = BTreeMap::<Domain, Vec<Entry>>::new();
-    for (domain, local) in unmapped(inputs, mapping, out, job)? {
+    for (domain, local) in unmapped(inputs, mapping, job)? {
         let name = comparable(if local.label.is_empty() { &local.code } else { &local.label });
         let entry = Entry { name, unit: ucum(&local.unit), local, best: None };
         tables.entry(domain).or_default().push(entry);
@@ -84,7 +85,8 @@ pub fn propose(
         if let Some(folder) = &mapping.vocabulary {
             consider_vocabulary(&mut entries, domain, folder, job)?;
         }
-        let mut file = CsvFile::create(&out.join(format!("{}.csv", domain.name())), &HEADER)?;
+        let mut file =
+            CsvFile::create(&out.join(format!("{}.csv", domain.name())), &HEADER, &Storage::Plain)?;
         entries.iter().try_for_each(|entry| entry.write(&mut file))?;
         file.finish()?;
         let proposed = entries.iter().filter(|entry| entry.best.is_some()).count();

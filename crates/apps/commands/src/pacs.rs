@@ -56,17 +56,16 @@ pub fn save(
     let fail = |error: PacsError| Failure::invalid(error.located(&address));
     let cancelled = interruptible();
     let pacs = Pacs::open(&address, run.memory as u64, &cancelled).map_err(fail)?;
-    let (studies, mut images, mut withheld) = (pacs.studies().map_err(fail)?, 0, Vec::new());
+    let (studies, mut images, mut headless) = (pacs.studies().map_err(fail)?, 0, 0);
     for study in &studies {
         let to = kept.path().join(study.folder());
         std::fs::create_dir_all(&to).map_err(|error| fail(PacsError::Write(error)))?;
         let retrieved = pacs.retrieve(study, &to).map_err(fail)?;
         images += retrieved.images;
-        let saved = folder.join(study.folder());
-        withheld.extend(retrieved.withheld.iter().map(|name| saved.join(name)));
+        headless += retrieved.withheld.len();
     }
     if images == 0 {
-        let none = match withheld.is_empty() {
+        let none = match headless == 0 {
             true => message!("input.no_data", "the search finds no image", "未检索到任何图像"),
             false => message!(
                 "input.no_data",
@@ -82,15 +81,5 @@ pub fn save(
         console.count(studies.len(), ["study", "studies", "项检查"]),
         console.count(images, ["image", "images", "幅图像"])
     ));
-    for path in withheld {
-        console.note(format_args!(
-            "{} {}",
-            console.text(
-                "withheld, since it came without the header of a DICOM file:",
-                "缺少 DICOM 文件头，不予发布："
-            ),
-            path.display()
-        ));
-    }
     Ok(folder.clone())
 }

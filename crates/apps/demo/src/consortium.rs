@@ -288,8 +288,8 @@ fn name_dataset(folder: &Path, console: &Console) -> Result<(), Failure> {
     add_settings(folder, &section)
 }
 
-/// Confirms the tables that the demo registers, so that their releases are no drafts.
-fn add_dictionaries(folder: &Path) -> std::io::Result<()> {
+/// Confirms the tables that the demo registers, since a node releases nothing else.
+pub(crate) fn add_dictionaries(folder: &Path) -> std::io::Result<()> {
     let folder = folder.join("plans/schemas");
     std::fs::create_dir_all(&folder)?;
     let write = |label| {

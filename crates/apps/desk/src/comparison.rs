@@ -3,7 +3,7 @@
 //! A release is shuffled, so the patient is found by the pseudonym. A trial run lists the
 //! pseudonyms on request: the release itself is never made with such a list.
 
-use std::{collections::BTreeSet, fs::File, io::Read as _, ops::ControlFlow, sync::Arc};
+use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
@@ -15,10 +15,7 @@ use medveil_web::Look;
 
 use crate::{
     Desk, Visitor,
-    backend::{
-        CROSSWALK,
-        library::{job, spawn},
-    },
+    backend::library::{job, spawn},
     distribution::Distribution,
     failure::FailurePage,
     job::{Job, PAGE_TIMEOUT},
@@ -131,14 +128,13 @@ fn tabs(look: &Look, scan: &Scan, current: usize, url: &str) -> Markup {
     }
 }
 
-/// Repeats the run with a crosswalk, and keeps its beginning. The file goes with the trial.
+/// Repeats the run with a crosswalk, and keeps its beginning.
 async fn pseudonyms(setup: Setup) -> Result<Pseudonyms, Failed> {
     const MAX_BYTES: usize = 1 << 20;
     let trial = Run::start(setup)?;
-    trial.job.finished().await?;
-    let mut bytes = Vec::new();
-    File::open(trial.path(CROSSWALK))?.take(MAX_BYTES as u64).read_to_end(&mut bytes)?;
-    let mut rows = parse(&bytes, "csv");
+    let output = trial.job.finished().await?;
+    let bytes = &output.crosswalk[..output.crosswalk.len().min(MAX_BYTES)];
+    let mut rows = parse(bytes, "csv");
     rows.truncate(rows.len().saturating_sub(usize::from(bytes.len() == MAX_BYTES)));
     let pair = |row: &Vec<String>| {
         Some((row.first()?.clone(), row.last().filter(|last| !last.is_empty())?.clone()))

@@ -10,7 +10,7 @@ use std::{
 };
 
 use medveil_deid_core::{delivery::Exports, needs::Calendar};
-use medveil_run::NOTE_FILES;
+use medveil_run::{MergedDictionary, NOTE_FILES};
 use medveil_schema::{Schema, header_key, table_name};
 use serde_json::Value;
 
@@ -105,7 +105,7 @@ impl Draft {
     }
 
     pub(crate) fn has_dictionary(&self) -> bool {
-        !self.dictionary.tables().is_empty()
+        !self.dictionary.tables().is_empty() || !self.dictionary.losses().is_empty()
     }
 
     /// What dates can keep under the plan; nothing if it leaves no choice.
@@ -163,7 +163,7 @@ impl Draft {
         }
         [
             crosses_plans,
-            merge_value(&mut self.dictionary, &old.dictionary, &new.dictionary),
+            merge_dictionary(&mut self.dictionary, &old.dictionary, &new.dictionary),
             merge_value(&mut self.reading, &old.reading, &new.reading),
             merge_value(&mut self.base, &old.base, &new.base),
             merge_map(&mut self.actions, &old.actions, &new.actions),
@@ -193,6 +193,15 @@ impl Draft {
 
 fn merge_value<T: Clone + PartialEq>(latest: &mut T, old: &T, new: &T) -> bool {
     new != old && new != latest && std::mem::replace(latest, new.clone()) != *old
+}
+
+fn merge_dictionary(latest: &mut Arc<Schema>, old: &Schema, new: &Schema) -> bool {
+    if new == old {
+        return false;
+    }
+    let merged = MergedDictionary::new(old, latest, new);
+    *latest = Arc::new(merged.dictionary);
+    !merged.conflicts.is_empty()
 }
 
 fn merge_map<K: Clone + Ord, V: Clone + PartialEq>(
@@ -226,6 +235,19 @@ mod tests {
         assert!(!latest.merge(&old, &with_action("a", "redact")));
         assert_eq!(latest.actions.len(), 2);
         assert!(latest.merge(&old, &with_action("a", "keep")));
+    }
+
+    #[test]
+    fn answers_for_different_columns_merge() {
+        let answered = |column: &str, answer: &str| {
+            let entry = format!("{{ name = '{column}', {answer}, confirmed-by = 'Lin' }}");
+            let text = format!("version = 4\n[[table]]\nfile = 'a.csv'\ncolumns = [{entry}]");
+            Draft { dictionary: Schema::from_toml(&text).unwrap().into(), ..Draft::default() }
+        };
+        let (old, mut latest) = (Draft::default(), answered("hiv", "remove = true"));
+        assert!(!latest.merge(&old, &answered("sex", "kind = 'sex'")));
+        assert_eq!(latest.dictionary.tables()[0].columns.len(), 2);
+        assert!(latest.merge(&old, &answered("hiv", "known-as = 'chart'")));
     }
 
     #[test]

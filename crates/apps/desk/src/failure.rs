@@ -3,11 +3,12 @@
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use medveil_errors::message;
+use medveil_run::temporary::PREFIX;
 use medveil_web::Look;
 use medveil_web::page::Page;
 use medveil_words::Text;
 
-use super::{tools::Failed, work::PRIVATE};
+use super::tools::Failed;
 use crate::{site::SITE, withdrawals::HELD};
 
 /// A failure that is shown as a page.
@@ -88,13 +89,13 @@ pub(crate) fn details(look: &Look, failed: &Failed) -> Markup {
 
 /// The message with the names of private files, but not their folders, which tell people nothing.
 pub(crate) fn without_folders(message: &str) -> String {
-    let name = |word: &str| match word.contains(PRIVATE) {
+    let name = |word: &str| match word.contains(PREFIX) {
         true => word.rsplit(std::path::is_separator).next().unwrap_or_default().to_owned(),
         false => word.to_owned(),
     };
     // The temporary folder may have spaces, as in a user's name.
     let message =
-        message.replace(&*tempfile::env::temp_dir().join(PRIVATE).to_string_lossy(), PRIVATE);
+        message.replace(&*tempfile::env::temp_dir().join(PREFIX).to_string_lossy(), PREFIX);
     message.split_inclusive([' ', '\n', '：']).map(name).collect()
 }
 
@@ -119,7 +120,7 @@ fn code(failed: &Failed) -> &'static str {
 
 /// Whether other reading options might help.
 pub(crate) fn concerns_reading(failed: &Failed) -> bool {
-    let prefixes = ["input.encoding", "table.", "csv.", "value.", "usage."];
+    let prefixes = ["input.encoding", "table.", "csv.", "value.", "usage.", "workbook.layout"];
     prefixes.iter().any(|prefix| code(failed).starts_with(prefix))
 }
 
@@ -183,8 +184,19 @@ const ADVICE: &[(&str, &str, &str)] = &[
     ),
     (
         "table.no_header",
-        "Under \"Reading options\", tick \"No header row\" or enter the rows above the header.",
-        "请在“读取选项”中说明没有列名，或列名上方有几行。",
+        "Under \"Reading options\", say if the table has a header, or how many rows precede it.",
+        "请在“读取选项”中说明该表有无列名，或列名上方有几行。",
+    ),
+    (
+        "workbook.layout",
+        "A sheet seems to hold two tables. Under \"Reading options\", state the range of the one \
+         to read.",
+        "某个工作表中似有两张表。请在“读取选项”中指定要读取的区域。",
+    ),
+    (
+        "workbook.hidden",
+        "The workbook hides rows. Under \"Check the data\", decide whether they are read.",
+        "工作簿中有隐藏的行。请在“核对数据”中决定是否读取。",
     ),
     (
         "input.encoding",
@@ -280,7 +292,7 @@ mod tests {
 
     #[test]
     fn private_folders_are_not_shown() {
-        let message = "/tmp/medveil-desk-x/out/plan.toml: line 2\n/data/v.csv: row 1";
+        let message = "/tmp/.medveil-x.partial/files/out/plan.toml: line 2\n/data/v.csv: row 1";
         assert_eq!(without_folders(message), "plan.toml: line 2\n/data/v.csv: row 1");
     }
 }

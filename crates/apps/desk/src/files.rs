@@ -13,6 +13,7 @@ use axum::{
 use maud::{Markup, html};
 use medveil_platform::paths;
 use medveil_platform::private::StagedFile;
+use medveil_scratch::Content;
 use medveil_web::{Look, part};
 use tokio::io::AsyncReadExt as _;
 
@@ -75,18 +76,26 @@ fn pack(files: &[Item], target: &Path) -> Result<PathBuf, Failed> {
     if !target.exists() {
         let folder = target.parent().unwrap_or(Path::new("."));
         let part = StagedFile::new_in(folder)?;
-        let mut zip = zip::ZipWriter::new(io::BufWriter::new(part.as_file()));
-        for Item { name, path, bytes } in files {
-            let large = *bytes > u64::from(u32::MAX / 2);
-            let options = zip::write::SimpleFileOptions::default().large_file(large);
-            zip.start_file(name.as_str(), options).map_err(Failed::new)?;
-            io::copy(&mut fs::File::open(path)?, &mut zip)?;
-        }
-        let written = zip.finish().map_err(Failed::new)?;
-        written.into_inner().map_err(Failed::new)?;
+        write_zip(files, io::BufWriter::new(part.as_file()))?.into_inner().map_err(Failed::new)?;
         part.persist(target).map_err(Failed::new)?;
     }
     Ok(target.to_owned())
+}
+
+/// Sends sealed files as one, which never lies on the disk. They must be small.
+pub(super) fn send_sealed(files: &[Item], name: &str) -> Result<Response, Failed> {
+    Ok(attachment(name, write_zip(files, io::Cursor::new(Vec::new()))?.into_inner()))
+}
+
+fn write_zip<W: io::Write + io::Seek>(files: &[Item], out: W) -> Result<W, Failed> {
+    let mut zip = zip::ZipWriter::new(out);
+    for Item { name, path, bytes } in files {
+        let large = *bytes > u64::from(u32::MAX / 2);
+        let options = zip::write::SimpleFileOptions::default().large_file(large);
+        zip.start_file(name.as_str(), options).map_err(Failed::new)?;
+        io::copy(&mut Content::open(path)?, &mut zip)?;
+    }
+    zip.finish().map_err(Failed::new)
 }
 
 /// Sends a file piece by piece, for the visitor to save.

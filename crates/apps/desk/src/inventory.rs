@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use maud::{Markup, html};
-use medveil_run::{notes_on_format, notes_on_hidden};
+use medveil_run::notes_on_format;
 use medveil_web::Look;
 
 use crate::{Visitor, failure, parts, reading, scan::Scan, steps, tools::Failed, work::Work};
@@ -10,7 +10,7 @@ use crate::{Visitor, failure, parts, reading, scan::Scan, steps, tools::Failed, 
 /// The size of the table at this position, and remarks on how it was read.
 pub(crate) fn table_facts(look: &Look, work: &Work, scan: &Scan, at: usize) -> Markup {
     let (table, source) = (&scan.tables[at], scan.sources.get(at));
-    let hidden = source.map(|source| notes_on_hidden(&source.hidden)).unwrap_or_default();
+    let hidden = source.map(|source| source.hidden.notes()).unwrap_or_default();
     html! {
         small {
             (parts::number(table.rows())) " "
@@ -46,20 +46,12 @@ pub(crate) fn other_files(look: &Look, scan: &Scan) -> Markup {
         Vec::from_iter(fields.map(|it| format!("{}{colon}{}", it.name, it.title(look))));
     fields.sort();
     fields.dedup();
-    let unreadable = scan
-        .unreadable
-        .iter()
-        .map(|(file, reason)| format!("{file}{colon}{}", reason.in_language(look.language)));
     html! {
         (parts::notices(
             look.say("Files that follow the rules for their format", "按各自格式的规则处理的文件"),
             &Vec::from_iter(names), 10
         ))
         (parts::notices(look.say("Detected fields", "识别出的字段"), &fields, 0))
-        (parts::notices(
-            look.say("Unreadable files, which are left out", "无法读取、不会纳入的文件"),
-            &Vec::from_iter(unreadable), 10
-        ))
         (parts::notices(look.say("Skipped files", "已跳过的文件"), &scan.skipped, 0))
     }
 }

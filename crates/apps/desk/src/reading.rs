@@ -135,6 +135,9 @@ pub(crate) fn form(look: &Look, work: &Work, open: bool) -> Markup {
                 }
                 button .quiet { (look.say("Read again", "重新读取")) }
             }
+            p { a href=(work.url("/layout")) {
+                (look.say("Header, range or name of one table", "单张表的表头、区域或名称"))
+            } }
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::{
     backend::{Deid, REFUSED_REPORT, SETTINGS, STEWARD_REPORT},
     draft::Draft,
     failure::FailurePage,
-    files::{Item, links, list, report, send_all, send_one},
+    files::{Item, links, list, report, send_all, send_one, send_sealed},
     form::{self, Fields},
     job::PAGE_TIMEOUT,
     needs, outcome,
@@ -49,16 +49,13 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         return Ok(visitor.wait(&work, title, &run.job));
     };
     let questions = [withdrawals::HELD, exports::UNSTATED];
-    if files.as_ref().is_err_and(|failed| questions.contains(&failed.message.code())) {
+    let is_draft = output.as_ref().is_ok_and(|output| output.figures.is_draft());
+    if is_draft || files.as_ref().is_err_and(|failed| questions.contains(&failed.message.code())) {
         return Ok(confirm(&visitor, &work, &run).await);
     }
     let (status, title, content) = match (files, output) {
         (Ok(files), Ok(output)) => {
-            let title = if output.figures.is_draft() {
-                look.say("The draft is ready", "草稿已生成")
-            } else {
-                look.say("The release is ready", "发布包已生成")
-            };
+            let title = look.say("The release is ready", "发布包已生成");
             (200, title, ready(&visitor, &work, &run, &output, &files))
         }
         (Err(failed), _) | (_, Err(failed)) => {
@@ -91,8 +88,9 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
         _ => {}
     }
     let output = result.as_ref().and_then(|result| result.as_deref().ok());
-    let title = if output.is_some_and(|output| output.figures.is_draft()) {
-        look.say("This release is still a draft", "发布包仍是草稿")
+    let is_draft = output.is_some_and(|output| output.figures.is_draft());
+    let title = if is_draft {
+        look.say("Confirm the columns before you release", "请先确认各列，再生成发布包")
     } else {
         look.say("Confirm the release", "确认并生成")
     };
@@ -106,7 +104,7 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
                 "您的设置已被该研究保存的设置或其他标签页修改，请核对后再生成。"
             )) }
         }
-        @if output.is_some() && run.lookup().confirmation().is_some() {
+        @if output.is_some() && !is_draft && run.lookup().confirmation().is_some() {
             p .notice { a href="#withdrawals" { (look.say(
                 "Check whom the new withdrawals have found, before you create the release.",
                 "生成发布包之前，请核对新增的撤回对应哪些患者。"
@@ -123,7 +121,9 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
                 }
             }
         }
-        form #naming method="post" action=(work.url("/release")) { (fields(look, work, run)) }
+        @if !is_draft {
+            form #naming method="post" action=(work.url("/release")) { (fields(look, work, run)) }
+        }
     })
 }
 
@@ -139,7 +139,7 @@ fn ready(visitor: &Visitor, work: &Work, run: &Run, output: &Output, files: &[It
     html! {
         p { (mark(tone, verdict)) }
         @if let Some(differences) = &output.differences { (differences.render(look)) }
-        @if output.figures.is_draft() || !output.figures.identifiers().is_empty() {
+        @if !output.figures.identifiers().is_empty() {
             (outcome::findings(look, work, output))
         }
         h2 { (look.say("Have the internal report signed. Never send it", "签署内部报告，勿外传")) }
@@ -305,7 +305,7 @@ async fn document(
         }
         ("settings", Some(_)) => {
             let files = list(&run.path(SETTINGS));
-            return send_all(files, run.path("settings.zip")).await.map_err(failure);
+            return send_sealed(&files, "settings.zip").map_err(failure);
         }
         _ => return Err(gone()),
     };

@@ -12,8 +12,9 @@ use std::{
 };
 
 use medveil_deid_core::{image_review::PendingImage, needs::UnmetNeed};
-use medveil_errors::phrase;
+use medveil_errors::{message, phrase};
 use medveil_words::Language;
+use zeroize::Zeroizing;
 
 use crate::{
     backend::{self, Deid, Input, SETTINGS, TRIAL_CHOICES, library},
@@ -63,6 +64,8 @@ pub(crate) struct Output {
     pub(crate) figures: Figures,
     pub(crate) removals: Vec<Removal>,
     pub(crate) differences: Option<Differences>,
+    /// Empty unless the run was asked to list its pseudonyms.
+    pub(crate) crosswalk: Zeroizing<Vec<u8>>,
     /// Covered or withheld images without a decision.
     pub(crate) images: Vec<Arc<PendingImage>>,
     /// The number of further such images.
@@ -150,7 +153,7 @@ impl Run {
     }
 
     /// Verifies the finished output and records the delivery, whether or not a page is open.
-    /// New withdrawals stop that, unless they have the steward's [`Lookup::confirmation`].
+    /// A draft stops that. So do new withdrawals, unless they have the steward's [`Lookup::confirmation`].
     pub(crate) fn approve(&self, studies: &Studies, confirmation: &str) {
         let (lookup, confirmation) = (Arc::clone(&self.lookup), confirmation.to_owned());
         let (studies, draft) = (studies.clone(), Arc::clone(&self.draft));
@@ -158,13 +161,19 @@ impl Run {
         let (key, choices) = (folder.aside().join(&self.scope.key), self.path(TRIAL_CHOICES));
         self.release.get_or_init(|| {
             Job::start(async move {
-                let is_draft = job.finished().await?.figures.is_draft();
+                if job.finished().await?.figures.is_draft() {
+                    return Err(Failed::coded(message!(
+                        "schema.unconfirmed",
+                        "a draft cannot be released; confirm the columns first",
+                        "草稿不能发布；请先确认各列"
+                    )));
+                }
                 lookup.get().ok_or_else(Failed::stopped)?.check(&confirmation)?;
                 let written = folder.aside();
                 backend::verify(&folder.aside()).await?;
                 library::spawn(move |_| {
                     let number = medveil_run::trial_delivery(&key, &choices).map(|it| it.number);
-                    let cover = Cover { number, time: archive::now(), draft: is_draft };
+                    let cover = Cover { number, time: archive::now(), draft: false };
                     let archive = studies.archive(&studies.id(&draft.key, &draft.study()));
                     let papers = Papers::stage(&archive, &written, &cover)?;
                     let settings = studies.stage(&draft)?;

@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_errors::Message;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_run::{
-    Source,
+    Loss, Source,
     formats::{Format, Structure},
 };
 use medveil_schema::{Schema, table_name};
@@ -20,8 +19,7 @@ use crate::{
 pub(crate) struct Scan {
     pub(crate) tables: Vec<Table>,
     pub(crate) skipped: Vec<String>,
-    /// File names with the reasons.
-    pub(crate) unreadable: BTreeMap<String, Message>,
+    pub(crate) unreadable: Vec<Loss>,
     /// The unpacked content, in the order of `tables`.
     pub(crate) sources: Vec<Source>,
     /// The traits that a trial has read, for the next one.

@@ -61,6 +61,10 @@ impl Failed {
                 }
                 Message::from(lines).or_code("release.refused")
             }
+            DatasetError::Lost(open) => open.causes().with_help(Some(phrase!(
+                "repair the files, or accept their loss under “Check the data”",
+                "请修复这些文件，或在“核对数据”页确认接受其缺失"
+            ))),
             other => other.to_message(),
         };
         Self { code: Some(if error.is_refusal() { 1 } else { 2 }), message }
@@ -127,6 +131,8 @@ impl Tools for Program {
             .stdin(Stdio::null())
             .kill_on_drop(true);
         Box::pin(async move {
+            // It may have to read the uploads.
+            medveil_scratch::share_temporary_key(command.as_std_mut())?;
             let output = command.output().await?;
             if output.status.success() {
                 return Ok(String::from_utf8_lossy(&output.stdout).into_owned());

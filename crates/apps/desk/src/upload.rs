@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeSet,
+    io::Write as _,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, atomic::Ordering},
 };
@@ -16,8 +17,8 @@ use axum::{
 use maud::{Markup, html};
 use medveil_errors::message;
 use medveil_platform::paths;
+use medveil_scratch::Storage;
 use medveil_web::Look;
-use tokio::{fs::File, io::AsyncWriteExt as _};
 
 use super::{
     Desk, Visitor,
@@ -210,7 +211,7 @@ fn next_step(draft: &Draft) -> &'static str {
     }
 }
 
-/// Copies files into a private folder while they arrive.
+/// Copies files into a private folder, and encrypts them while they arrive.
 async fn receive(visitor: Visitor, mut form: Multipart) -> Result<Redirect, FailurePage> {
     let taken = take(&mut form).await;
     // A browser shows an answer only when it has sent everything.
@@ -258,7 +259,8 @@ async fn take(form: &mut Multipart) -> Result<Upload, Failed> {
 
 async fn write(field: &mut Field<'_>, path: &Path, bytes: &mut u64) -> Result<(), Failed> {
     tokio::fs::create_dir_all(path.parent().unwrap_or(path)).await?;
-    let mut file = File::create_new(path).await?;
+    let file = tokio::fs::File::create_new(path).await?.into_std().await;
+    let mut file = Storage::Temporary.begin(file)?;
     while let Some(chunk) = field.chunk().await.map_err(Failed::new)? {
         *bytes += chunk.len() as u64;
         if *bytes > MAX_BYTES {
@@ -268,9 +270,9 @@ async fn write(field: &mut Field<'_>, path: &Path, bytes: &mut u64) -> Result<()
                 "文件超过 4 GB 的上限"
             )));
         }
-        file.write_all(&chunk).await?;
+        file = library::spawn(move |_| Ok(file.write_all(&chunk).map(|()| file)?)).await?;
     }
-    Ok(file.flush().await?)
+    library::spawn(move |_| Ok(file.finish().map(drop)?)).await
 }
 
 /// The relative path of an uploaded file. It cannot leave the upload folder.
@@ -348,7 +350,16 @@ impl Visitor {
             (id, work::State::new(draft, 0, String::new()))
         };
         let (studies, state) = (self.desk.0.studies.clone(), Mutex::new(state));
-        let work = Arc::new(Work { id, names, bytes, inputs, folder, studies, state });
+        let work = Arc::new(Work {
+            id,
+            names,
+            bytes,
+            inputs,
+            folder,
+            studies,
+            state,
+            lost: Arc::default(),
+        });
         self.desk.works(|works| works.insert(id, Arc::clone(&work)));
         if work.draft().1.inherited.is_some() {
             self.desk.gather_withdrawals(&work);

@@ -10,8 +10,8 @@ use std::{
 };
 
 use axum::response::{IntoResponse as _, Redirect, Response};
-use medveil_platform::private::TempFolder;
 use medveil_run::sheet::Sheet;
+use medveil_run::temporary::PrivateFolder;
 use medveil_schema::Schema;
 use medveil_words::Language;
 use serde_json::Value;
@@ -44,6 +44,7 @@ pub(super) struct Work {
     pub(super) folder: Folder,
     pub(super) studies: Studies,
     pub(super) state: Mutex<State>,
+    pub(super) lost: backend::RunLosses,
 }
 
 #[derive(Default)]
@@ -173,6 +174,7 @@ impl Work {
             paths: self.inputs.clone(),
             reading: reading.clone(),
             progress: Arc::default(),
+            lost: Arc::clone(&self.lost),
         }
     }
 
@@ -304,16 +306,13 @@ impl Work {
 /// A folder that only this user can read, and that is removed when nobody needs it.
 #[derive(Clone)]
 pub(super) struct Folder {
-    directory: Arc<TempFolder>,
+    directory: Arc<PrivateFolder>,
     release: Arc<Mutex<()>>,
 }
 
-/// The beginning of the names of such folders.
-pub(crate) const PRIVATE: &str = "medveil-desk-";
-
 impl Folder {
     pub(super) fn new() -> io::Result<Self> {
-        let directory = Arc::new(TempFolder::new_in(&tempfile::env::temp_dir(), PRIVATE, "")?);
+        let directory = Arc::new(PrivateFolder::new_in(&tempfile::env::temp_dir())?);
         let folder = Self { directory, release: Arc::default() };
         fs::create_dir(folder.inputs())?;
         fs::create_dir(folder.aside())?;

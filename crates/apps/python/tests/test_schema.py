@@ -74,9 +74,19 @@ def test_a_schema_that_cannot_apply_is_refused(extract: Tables) -> None:
             medveil.Plan(plan).apply(extract, schema=given)
 
 
-def test_an_unreadable_file_of_a_folder_is_a_warning(extract: Tables, tmp_path: Path) -> None:
+def test_an_unreadable_file_stops_the_run_until_its_loss_is_accepted(
+    extract: Tables, tmp_path: Path
+) -> None:
     extract["visits"].to_pandas().to_csv(tmp_path / "visits.csv", index=False)
     (tmp_path / "labs.parquet").write_bytes(b"PAR1 cut off")
-    for call in (medveil.scan, medveil.Plan(PLAN).apply):
-        with pytest.warns(UserWarning, match=r"labs\.parquet"):
-            call(tmp_path)
+    with pytest.warns(UserWarning, match=r"labs\.parquet"):
+        medveil.scan(tmp_path)
+    with pytest.raises(medveil.DataError, match=r"labs\.parquet"):
+        medveil.Plan(PLAN).apply(tmp_path)
+
+    dictionary = tmp_path / "schema.toml"
+    dictionary.write_text(
+        'version = 4\n[[loss]]\nfile = "labs.parquet"\nbytes = 12\naccepted-by = "Lin"\n'
+    )
+    with pytest.warns(UserWarning, match=r"labs\.parquet: lost, as Lin accepted"):
+        medveil.Plan(PLAN).apply(tmp_path, schema=dictionary)

@@ -44,6 +44,9 @@ pub struct RunArgs {
     /// CSV files have no header row; columns are called column1, column2, ...
     #[arg(long)]
     pub no_header: bool,
+    /// CSV files have a header row, even if its names look like data
+    #[arg(long, conflicts_with = "no_header")]
+    pub header: bool,
     /// Rows above the header of CSV files, such as titles [default: detected]
     #[arg(long, value_name = "N")]
     pub skip_rows: Option<u32>,
@@ -59,7 +62,9 @@ impl RunArgs {
         Hints {
             encoding: self.encoding,
             delimiter: self.delimiter,
-            header: self.no_header.then_some(false),
+            header: (self.header || self.no_header).then_some(self.header),
+            header_rows: self.header.then_some(1),
+            keeps_totals: false,
             skip_rows: self.skip_rows,
             dates: match self.date_order {
                 None => Order::Undeclared,
@@ -165,10 +170,10 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// A plan file, or the name of a built-in plan
     #[arg(long, default_value = DEFAULT_PLAN)]
     pub plan: String,
-    /// The output folder
-    #[arg(long, short, value_name = "DIR", default_value = "release")]
-    pub out: PathBuf,
-    /// Also write the released tables to a database: odbc:DSN=..
+    /// The output folder [default: `release`, or `draft` for a draft]
+    #[arg(long, short, value_name = "DIR")]
+    pub out: Option<PathBuf>,
+    /// Also write the released tables, but no draft, to a database: odbc:DSN=..
     #[arg(long, value_name = "DATABASE")]
     pub into: Option<String>,
     /// Also write the released data to standard output (one input file only)
@@ -187,7 +192,7 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// The patient id column, as COLUMN or TABLE.COLUMN [default: from the plan, or detected]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
-    /// The source dictionary from `medveil review`; without one, the release is a draft
+    /// The source dictionary from `medveil review`; without one, the output is a draft
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
     /// Refuse the release while a question about a column is open (see `medveil review`)
@@ -296,6 +301,10 @@ pub struct ReviewArgs {
     /// The name of the person who confirms, for the source dictionary
     #[arg(long, value_name = "NAME", requires = "schema")]
     pub by: Option<String>,
+    /// Overrule how a table is read or named, such as visits.header=yes. Settings: name, header,
+    /// skip-rows, range, delimiter, encoding, totals, sheet, hidden-rows, hidden-columns
+    #[arg(long, value_name = "TABLE.SETTING=VALUE", requires = "schema")]
+    pub layout: Vec<String>,
     /// Say where a variable is, or how it is written, such as visits.seen=date(year, month, day)
     #[arg(long = "where", value_name = "TABLE.NAME=PLACE", requires = "by")]
     pub places: Vec<String>,
@@ -322,6 +331,9 @@ pub struct ReviewArgs {
     /// Release TABLE.COLUMN although the check objects; the reason appears in the report
     #[arg(long, value_name = "COLUMN=REASON", requires = "by")]
     pub overrule: Vec<String>,
+    /// Release without this unreadable file, for as long as it stays the same
+    #[arg(long, value_name = "FILE", requires = "by", num_args = 1..)]
+    pub accept_loss: Vec<String>,
     /// Say what the codes of TABLE.COLUMN mean to a doctor, such as 1:final,9:cancelled
     #[arg(long, value_name = "COLUMN=CODES", requires = "by")]
     pub codes: Vec<String>,
@@ -660,6 +672,12 @@ pub struct CleanTextArgs {
     /// also have `keep: WORDS`, `pattern: REGEX` and `misspellings: yes`
     #[arg(long, value_name = "FILE")]
     pub known: Option<PathBuf>,
+    /// A key file, so that a renamed file gets the same name in every run [default: a random key]
+    #[arg(long, value_name = "FILE")]
+    pub key: Option<PathBuf>,
+    /// The source dictionary with the unreadable files whose loss is accepted
+    #[arg(long, value_name = "FILE")]
+    pub schema: Option<PathBuf>,
     /// How aggressively to remove uncertain words, from 0 to 100
     #[arg(
         long, value_name = "N", default_value_t = medveil_notes::Cleaner::CAUTION,

@@ -1,4 +1,4 @@
-//! Reads an input, whether it is an ordinary file or spooled data.
+//! Reads an input, whether it is an ordinary file, a sealed one or spooled data.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
@@ -24,7 +24,7 @@ struct PageReader {
 }
 
 impl Content {
-    /// Reads a file, or the data that it is the [handle](Spooled::handle) of.
+    /// Reads a file, sealed or not, or the data that it is the [handle](Spooled::handle) of.
     pub fn new(file: File) -> io::Result<Content> {
         Ok(Spooled::behind(&file)?.map_or(Content(Reader::File(file)), Content::from))
     }
@@ -79,6 +79,15 @@ impl Content {
             }
         }
     }
+}
+
+/// Like [`std::fs::read`], for whatever [`Content`] reads.
+pub fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    let mut content = Content::open(path)?;
+    let mut bytes = Vec::new();
+    bytes.try_reserve_exact(usize::try_from(content.size()?).unwrap_or(usize::MAX))?;
+    content.read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
 impl From<Spooled> for Content {

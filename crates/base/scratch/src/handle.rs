@@ -9,6 +9,7 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
+use crate::key::random;
 use crate::store::in_temporary_folder;
 
 /// A field of the value that it stands for. Its files are valid while that value lives.
@@ -53,8 +54,7 @@ impl Handle {
         target: &Arc<T>,
         file: &mut File,
     ) -> io::Result<()> {
-        let mut fresh = Number::default();
-        getrandom::fill(&mut fresh).map_err(|error| io::Error::other(error.to_string()))?;
+        let fresh: Number = random()?;
         let number = self.0.get_or_init(|| {
             let target: Weak<T> = Arc::downgrade(target);
             targets().insert(fresh, target);

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::content::Content;
 use crate::handle::Handle;
+use crate::sealed::SealedFile;
 use crate::store::{SpillStore, StoredBytes};
 
 /// The number of bytes that are encrypted together.
@@ -33,6 +34,7 @@ struct Shared {
 enum Pages {
     Stored { store: Arc<SpillStore>, pages: Vec<StoredBytes>, size: u64 },
     File(Mutex<File>),
+    Sealed(SealedFile),
 }
 
 impl Spool {
@@ -89,7 +91,8 @@ impl Spooled {
         spool.fill(bytes).expect("the budget has no end, so no file is written")
     }
 
-    /// The data that a [handle](Spooled::handle) stands for. Any other file is shared as it is.
+    /// The data that a [handle](Spooled::handle) stands for, or that a sealed file holds. Any other
+    /// file is shared as it is.
     pub fn of_file(file: File) -> Spooled {
         let behind = Spooled::behind(&file).ok().flatten();
         behind.unwrap_or_else(|| Spooled::new(Pages::File(Mutex::new(file))))
@@ -111,6 +114,7 @@ impl Spooled {
     pub fn size(&self) -> io::Result<u64> {
         match &self.0.pages {
             Pages::Stored { size, .. } => Ok(*size),
+            Pages::Sealed(sealed) => Ok(sealed.size),
             Pages::File(file) => {
                 Ok(file.lock().unwrap_or_else(PoisonError::into_inner).metadata()?.len())
             }
@@ -122,7 +126,10 @@ impl Spooled {
     /// # Errors
     /// The temporary folder cannot be written.
     pub fn handle(&self) -> io::Result<File> {
-        self.0.handle.file(&self.0)
+        match &self.0.pages {
+            Pages::Sealed(sealed) => sealed.file.try_clone(),
+            Pages::Stored { .. } | Pages::File(_) => self.0.handle.file(&self.0),
+        }
     }
 
     /// Turns an empty file into such a handle.
@@ -134,7 +141,10 @@ impl Spooled {
     }
 
     pub(crate) fn behind(file: &File) -> io::Result<Option<Spooled>> {
-        Ok(Handle::target(file)?.map(Spooled))
+        match SealedFile::open(file)? {
+            Some(sealed) => Ok(Some(Spooled::new(Pages::Sealed(sealed)))),
+            None => Ok(Handle::target(file)?.map(Spooled)),
+        }
     }
 
     /// A page, which is empty beyond the end.
@@ -146,6 +156,7 @@ impl Spooled {
                     None => Ok(Vec::new()),
                 }
             }
+            Pages::Sealed(sealed) => sealed.page(number),
             Pages::File(file) => {
                 let mut file = file.lock().unwrap_or_else(PoisonError::into_inner);
                 let mut page = Vec::with_capacity(PAGE);

@@ -18,6 +18,7 @@ use medveil_platform::paths::TEMP_VARIABLE;
 use zeroize::Zeroizing;
 
 use crate::budget::Budget;
+use crate::key::random;
 
 /// Any thread may add to a store, and nothing is removed from its file until it is dropped.
 pub struct SpillStore {
@@ -160,8 +161,7 @@ impl SpillStore {
         if let Some(cipher) = self.cipher.get() {
             return Ok(cipher);
         }
-        let mut key = Zeroizing::new([0; 32]);
-        getrandom::fill(&mut *key).map_err(|error| io::Error::other(error.to_string()))?;
+        let key: Zeroizing<[u8; 32]> = Zeroizing::new(random()?);
         Ok(&**self.cipher.get_or_init(|| Box::new(Aes256Gcm::new((&*key).into()))))
     }
 
@@ -193,7 +193,7 @@ fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
 }
 
-fn padded(nonce: u64) -> Array<u8, U12> {
+pub(crate) fn padded(nonce: u64) -> Array<u8, U12> {
     let mut bytes = [0; 12];
     bytes[..8].copy_from_slice(&nonce.to_le_bytes());
     Array(bytes)

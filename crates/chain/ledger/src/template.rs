@@ -199,6 +199,12 @@ impl Template {
         }
     }
 
+    /// Whether recipients get only statistics, unless the publisher asks for records. That holds
+    /// where neither patients nor a committee are asked.
+    pub const fn gives_statistics(self) -> bool {
+        matches!(self, Template::PublicHealthReport)
+    }
+
     /// The terms to begin with under the template's own [plan](Template::plan). Unlike
     /// [`Template::terms`], they have the privacy budget that its noise needs.
     pub fn terms_for_own_plan(self, particulars: &Particulars) -> Terms {

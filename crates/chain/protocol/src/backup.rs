@@ -11,6 +11,9 @@ messages! {
         pub destination: String,
         /// The height of the saved chain. Null if the node was not running.
         pub height: Option<u64>,
+        /// Whether it is encrypted to a recovery key that the operator has made.
+        #[serde(default)]
+        pub has_recovery_key: bool,
         pub failure: Option<Notice>,
     }
 }

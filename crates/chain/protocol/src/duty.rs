@@ -74,6 +74,8 @@ pub enum DutyKind {
     OutputReview,
     /// A hosted script has an outcome that its author has not seen.
     ScriptResult,
+    /// A release waits until the source dictionary of its dataset is confirmed.
+    Dictionary,
 }
 
 impl DutyKind {
@@ -116,6 +118,10 @@ impl DutyKind {
             Self::Filing => Text::new("Review a cross-border filing", "审核数据出境材料"),
             Self::Hold => Text::new("Resolve a hold on releases", "处理导致发布暂停的记录"),
             Self::Export => Text::new("Check an export that waits", "检查未被采用的导出"),
+            Self::Dictionary => Text::new(
+                "Confirm a dataset's columns: a release waits",
+                "确认数据集的各列：有发布在等待",
+            ),
             Self::FormerMember => {
                 Text::new("Have a former member destroy a release", "督促已退出的机构销毁发布包")
             }

@@ -30,6 +30,8 @@ pub enum Kind {
     Account,
     /// For certificates of a certification authority. Always SM2.
     Authority,
+    /// For opening a node's backups.
+    Recovery,
 }
 
 impl Kind {
@@ -39,6 +41,7 @@ impl Kind {
             Kind::Node => "node",
             Kind::Account => "account",
             Kind::Authority => "authority",
+            Kind::Recovery => "recovery",
         }
     }
 }
@@ -103,8 +106,10 @@ impl KeyFile {
 
     fn new(kind: Kind, suite: Suite, secret: Zeroizing<[u8; 32]>) -> Result<Self, KeyFileError> {
         let key = match (kind, suite) {
-            (Kind::Node | Kind::Account, Suite::Ed25519) => SigningKey::ed25519(*secret),
-            (Kind::Account | Kind::Authority, Suite::Sm2) => {
+            (Kind::Node | Kind::Account | Kind::Recovery, Suite::Ed25519) => {
+                SigningKey::ed25519(*secret)
+            }
+            (Kind::Account | Kind::Authority | Kind::Recovery, Suite::Sm2) => {
                 SigningKey::sm2(*secret).ok_or(KeyFileError::Secret)?
             }
             _ => return Err(KeyFileError::Suite),
@@ -197,6 +202,10 @@ impl KeyFile {
                 "The key of a certification authority: whoever has it certifies whom they like.",
                 "证书签发机构密钥：持有者可以该机构的名义签发任何证书。",
             ),
+            Kind::Recovery => (
+                "A recovery key: it opens a node's backups. Keep it apart from them and the node.",
+                "恢复密钥：用于打开节点的备份，须与节点和备份分开存放。",
+            ),
         };
         let account =
             self.account.map(|account| format!("account = \"{account}\"\n")).unwrap_or_default();
@@ -238,6 +247,11 @@ impl KeyFile {
         (self.kind == Kind::Node).then_some(&*self.secret)
     }
 
+    /// The secret that decrypts backups; `None` unless this is a recovery key or an account's.
+    pub fn expose_backup_secret(&self) -> Option<&[u8; 32]> {
+        matches!(self.kind, Kind::Recovery | Kind::Account).then_some(&*self.secret)
+    }
+
     /// The key that signs transactions, and proves the possession of a seat.
     pub fn signing_key(&self) -> SigningKey {
         match self.suite {
@@ -261,8 +275,8 @@ impl KeyFileError {
     fn at(&self, path: &str, line: usize) -> Refusal {
         let fault = match self {
             KeyFileError::Content => {
-                "a key file needs exactly the fields kind (node, account or authority), suite, \
-                 public and secret"
+                "a key file needs exactly the fields kind (node, account, authority or \
+                 recovery), suite, public and secret"
             }
             KeyFileError::Suite => {
                 "a node key must be `ed25519` and an authority key `sm2`; an account key may be \

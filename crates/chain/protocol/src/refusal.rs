@@ -370,6 +370,22 @@ reasons! {
         "{path} already holds a chain: to replace it, stop the node, move {path}/engine away, and \
          keep everything else",
         "{path} 中已有链数据：如要替换，请停止节点并移走 {path}/engine，其余内容须保留";
+    /// No key that opens the backup was given.
+    BackupLocked {
+        /// The backup.
+        path: String,
+        /// The public keys that open it.
+        keys: String
+    } = "backup.locked",
+        "{path} is encrypted: name the file of one of these keys with --recovery-key: {keys}",
+        "{path} 已加密：请用 --recovery-key 指定以下任一密钥的文件：{keys}";
+    /// A backup could not be opened once the node's folder is lost.
+    NoRecoveryKey {
+        /// The member's folder.
+        path: String
+    } = "backup.no_recovery_key",
+        "no key outside {path} could open a backup: run `medveil node recovery-key` first",
+        "{path} 之外没有能打开备份的密钥：请先运行 `medveil node recovery-key`";
     /// No node uses the folder.
     NotRunning {
         /// The folder.

@@ -134,12 +134,12 @@ pub enum Trouble {
     /// The header looks like data.
     #[error(
         "the first row looks like data, not like column names; use `--no-header` if it is data, \
-         or `--skip-rows N` if N rows precede the header"
+         `--header` if it is the header, or `--skip-rows N` if N rows precede the header"
     )]
     #[coded(
         "table.no_header",
-        "首行像是数据而不是列名；若确为数据，请加 `--no-header`；若表头上方另有 N 行，\
-         请加 `--skip-rows N`"
+        "首行像是数据而不是列名；若确为数据，请加 `--no-header`；若确为表头，请加 `--header`；\
+         若表头上方另有 N 行，请加 `--skip-rows N`"
     )]
     NoHeader,
     /// The first row is a title, but no row below it can be the header.

@@ -124,6 +124,13 @@ impl Extract {
         self
     }
 
+    /// Lets these tables stay in the hospital, like those of which the study lists nothing.
+    #[must_use]
+    pub fn without_tables(mut self, files: impl IntoIterator<Item = String>) -> Extract {
+        self.selection.leave_out(files);
+        self
+    }
+
     pub fn selection(&self) -> &Selection {
         &self.selection
     }

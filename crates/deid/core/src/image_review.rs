@@ -16,7 +16,7 @@ use crate::action::review_pixels::ReviewPixels;
 use crate::csv::encoding::text_of;
 use crate::plan::{Match, Plan, Rule};
 
-/// A keyed digest of an image's file. It differs between keys and studies.
+/// A keyed digest of an image's file, or of a series that may show a face. It differs between keys and studies.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct ImageId(String);
@@ -128,6 +128,12 @@ impl ImageReview {
     /// Whether further images are only counted.
     pub fn is_full(&self) -> bool {
         self.lock().is_full()
+    }
+
+    /// Whether an image with this id would be added, and so needs a preview.
+    pub fn lacks(&self, id: &ImageId) -> bool {
+        let pending = self.lock();
+        !pending.is_full() && pending.images.iter().all(|other| other.id != *id)
     }
 
     /// Adds an image.

@@ -26,6 +26,7 @@ pub mod action;
 pub mod as_json;
 pub mod assess;
 pub mod codes;
+pub mod confirmation;
 pub mod content;
 pub mod csv;
 pub mod decisions;

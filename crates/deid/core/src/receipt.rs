@@ -14,6 +14,8 @@
 //!   receipt was changed consistently.
 
 use std::collections::BTreeSet;
+use std::ops::Not;
+use std::sync::Arc;
 
 use medveil_errors::{Coded, parser_error};
 use medveil_schema::{Schema, Table};
@@ -23,6 +25,7 @@ use sha2::{Digest, Sha256};
 
 use crate::assess::{Earlier, Joined};
 use crate::code::calendar::Date;
+use crate::confirmation::Unconfirmed;
 use crate::extract::Extract;
 use crate::identity::Precedent;
 use crate::job::{Counts, Side};
@@ -43,7 +46,7 @@ pub const FORMAT: &str = "medveil-receipt-v1";
 ///
 /// A change to any result, even a correction, needs a new name: raise its last number. A release of
 /// another engine is never called false because this one comes to another result.
-pub const ENGINE: &str = "medveil 0.5.0-1";
+pub const ENGINE: &str = "medveil 0.5.0-2";
 
 /// Whether this program gives the same results as `engine`. On a ledger, the name is a slug, with
 /// hyphens for spaces and points.
@@ -77,6 +80,9 @@ pub const MAX_DETAILED_FILES: usize = 1_000;
 pub struct Receipt {
     /// [`FORMAT`].
     pub format: String,
+    /// Whether the files are a draft, which must not be shared. See also [`Receipt::is_draft`].
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub draft: bool,
     /// The name and version of the program that made the release.
     pub engine: String,
     /// The study whose pseudonyms and offsets apply.
@@ -190,8 +196,10 @@ impl Draft<'_> {
     /// Completes and authenticates the receipt.
     pub fn seal(self) -> Receipt {
         let suite = self.study.suite();
+        let is_open = |it: &Arc<Extract>| !Unconfirmed::new(self.plan, it.schema()).is_empty();
         let mut receipt = Receipt {
             format: FORMAT.to_owned(),
+            draft: self.study.extract().is_some_and(is_open),
             engine: ENGINE.to_owned(),
             study: self.study.id().to_owned(),
             suite,
@@ -331,6 +339,12 @@ impl Receipt {
         Plan::from_json(&self.plan.to_string()).map_err(ReceiptError::Plan)
     }
 
+    /// Whether the files are a draft. The receipt's schema tells that too, so a mark that is missing,
+    /// as in receipts up to version 0.4, makes no release of them. `plan` is the receipt's own.
+    pub fn is_draft(&self, plan: &Plan) -> bool {
+        self.draft || self.input_schema().is_some_and(|it| !Unconfirmed::new(plan, &it).is_empty())
+    }
+
     /// The part of `utility` that also holds the facts about the whole run.
     fn run_entries(&self) -> &Value {
         self.files.first().map_or(&Value::Null, |file| &self.utility[&file.path])
@@ -343,7 +357,7 @@ impl Receipt {
     }
 
     /// The same with the tables that the run has read, although the study lists nothing of them.
-    fn input_schema(&self) -> Option<Schema> {
+    pub fn input_schema(&self) -> Option<Schema> {
         let entries = self.utility.as_object().into_iter().flatten();
         let unlisted = entries.filter(|(_, entry)| entry[UNLISTED] == true).map(|(file, _)| file);
         self.schema_of(self.files.iter().map(|file| &file.path).chain(unlisted))

@@ -265,6 +265,10 @@ impl Executor {
             scratch.tally.withheld += 1;
             return Ok(Outcome::Withheld(Withheld::Directory));
         }
+        if self.rules.selection.drops(&source, &set, &mut scratch.tally.met)? {
+            scratch.tally.dropped += 1;
+            return Ok(Outcome::Dropped);
+        }
         if set.element(ENCAPSULATED_DOCUMENT).is_some() && !self.rules.keeps(ENCAPSULATED_DOCUMENT)
         {
             self.lost_documents.fetch_add(1, Ordering::Relaxed);

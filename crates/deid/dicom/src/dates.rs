@@ -13,10 +13,12 @@ pub(crate) fn is_public(tag: Tag) -> bool {
     matches!(tag, tags::CONTEXT_GROUP_VERSION | TEMPLATE_VERSION)
 }
 
-/// Whether an attribute dates the calibration, manufacture or installation of a device. Many
-/// patients share it, so shifted copies would give the differences between their shifts.
-pub(crate) fn is_shared(tag: Tag) -> bool {
-    matches!(tag, Tag(0x0018, 0x1200..=0x1202 | 0x1204 | 0x1205 | 0x700c | 0x700e))
+/// Whether an attribute would narrow the shift. A zone's offset tells the true season. Many
+/// patients share the date of a device's calibration, manufacture or installation, so shifted
+/// copies would give the differences between their shifts.
+pub(crate) fn tells_shift(tag: Tag) -> bool {
+    tag == tags::TIMEZONE_OFFSET_FROM_UTC
+        || matches!(tag, Tag(0x0018, 0x1200..=0x1202 | 0x1204 | 0x1205 | 0x700c | 0x700e))
 }
 
 /// Whether a value is what systems write for an unknown date.

@@ -1,8 +1,8 @@
-//! The option Clean Recognizable Visual Features (PS3.15, E.3.2): finds the objects that may show a
-//! face.
+//! Finds the objects that may show a face, by their attributes. No face is searched for or removed.
 //!
-//! No face is searched for or removed. An object is released only if its attributes show that it
-//! has none.
+//! Every plan withholds the [`suspect`] ones until a person answers for their series. The option
+//! Clean Recognizable Visual Features (PS3.15, E.3.2) declares that there is no face, and so
+//! releases only what [`judge`] knows to have none.
 
 use dicom_core::Tag;
 
@@ -10,6 +10,8 @@ use crate::facts::{CLASS, DataSet};
 use crate::pixels::{MODALITY, PIXELS, Withheld};
 
 pub(crate) const FEATURES: Tag = Tag(0x0028, 0x0302);
+/// Image Position (Patient), and the functional groups that hold it for each frame.
+const POSITIONS: [Tag; 2] = [Tag(0x0020, 0x0032), Tag(0x5200, 0x9230)];
 const BODY_PART: Tag = Tag(0x0018, 0x0015);
 
 /// Attributes with the shape of a body: pixels of three kinds, contours, surfaces and clouds of
@@ -57,6 +59,38 @@ const OF_THE_HEAD: [&str; 17] = [
     "HEAD", "BRAIN", "SKULL", "FACE", "FACIAL", "NECK", "SINUS", "ORBIT", "WHOLE", "头", "颅",
     "脑", "面部", "颈", "鼻", "眼", "全身",
 ];
+
+/// Shorter words of that kind, which count only as whole words.
+const HEAD_WORDS: &str = "HN TMJ IAC JAW EYE EAR NOSE SELLA PITUITARY CRANIUM CRANIAL MAXILLA \
+    MANDIBLE DENTAL CEREBRAL CAROTID CSPINE ENTIREBODY WB";
+
+/// The reason why an object waits for a person: it is a photograph, it speaks of the head, or it is
+/// a slice of a volume that does not say where it lies.
+pub(crate) fn suspect(set: &DataSet<'_>) -> Option<Withheld> {
+    let reason = judge(set)?;
+    if reason != Withheld::Head {
+        return Some(reason);
+    }
+
+    let text = DESCRIPTIONS.into_iter().chain([BODY_PART]).map(|tag| set.text(tag).to_uppercase());
+    let text = text.collect::<Vec<_>>().join(" ");
+    let has_any = |list: &str| {
+        let words = || text.split(|c: char| !c.is_alphanumeric());
+        list.split(' ').any(|term| match term.is_ascii() {
+            true => words().any(|word| word == term),
+            false => text.contains(term),
+        })
+    };
+    let names_head = OF_THE_HEAD.iter().any(|word| text.contains(word));
+    let is_slice = POSITIONS.into_iter().any(|tag| set.element(tag).is_some());
+    let is_elsewhere = has_any(BELOW_THE_NECK) && !has_any(HEAD_WORDS);
+    (names_head || is_slice && !is_elsewhere || is_head_part(set)).then_some(reason)
+}
+
+fn is_head_part(set: &DataSet<'_>) -> bool {
+    let part = set.text(BODY_PART).to_uppercase().replace([' ', '_', '-'], "");
+    HEAD_WORDS.split(' ').any(|term| term == part)
+}
 
 /// The reason to withhold an object; `None` if it is known to show no face.
 pub(crate) fn judge(set: &DataSet<'_>) -> Option<Withheld> {

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use dicom_core::Tag;
 use medveil_deid_core::action::Action;
 use medveil_deid_core::image_review::{
     ImageDecision, ImageDecisions, ImageId, ImageReview, PendingImage, Preview,
@@ -11,6 +12,7 @@ use medveil_deid_core::image_review::{
 use medveil_deid_core::plan::{BurnedIn, Clean, Plan};
 use medveil_deid_core::study::{Prf, Record, Study};
 use medveil_textspot::{Area, Plane, STROKE_SAMPLING, find_text, find_text_in_slice};
+use medveil_words::{Words, words};
 
 use crate::clean::Outcome;
 use crate::cover::Cover;
@@ -21,7 +23,7 @@ use crate::part10::Frame;
 use crate::pixels::{BURNED_IN, LOSSY, PIXEL_TAGS, TextRisk, Withheld, lacks_pixels, ultrasound};
 use crate::place::PlaceError;
 use crate::store::{PixelData, Store};
-use crate::{overlays, preview};
+use crate::{faces, overlays, preview};
 
 /// The demands of a plan on pixels.
 pub(crate) struct Inspector {
@@ -29,6 +31,7 @@ pub(crate) struct Inspector {
     searches: bool,
     /// Whether text that is found is covered. Otherwise the image is withheld.
     pub covers: bool,
+    withholds_faces: bool,
     masks: Vec<Device>,
     decisions: ImageDecisions,
     ids: Prf,
@@ -48,6 +51,8 @@ pub(crate) enum Verdict {
 pub(crate) struct Inspection {
     id: ImageId,
     decision: Option<ImageDecision>,
+    /// The id of its series, if that may show a face. One answer holds for all its slices.
+    series: Option<ImageId>,
     /// Whether the image has pixels in which no text was searched.
     pub is_skipped: bool,
     pub is_covered: bool,
@@ -68,6 +73,8 @@ pub struct PixelCounts {
     pub uninspected: u64,
     /// Images released after a decision of the steward.
     pub accepted: u64,
+    /// Images that may show a face, and await a decision.
+    pub faces: u64,
     /// Images that the steward rejected.
     pub rejected: u64,
     /// Released images that describe pixels but have none.
@@ -87,6 +94,7 @@ impl Inspector {
         Inspector {
             searches,
             covers: searches && options.cleans(Clean::PixelData),
+            withholds_faces: options.withholds_faces(),
             masks: Vec::new(),
             decisions: plan.image_decisions(),
             ids: study.prf(&["image-ids"]),
@@ -116,7 +124,11 @@ impl Inspector {
     ) -> (Verdict, Inspection) {
         let id = ImageId::new(&self.ids.tag(&[record.leaf()]));
         let has_pixels = PIXEL_TAGS.iter().any(|tag| set.element(*tag).is_some());
+        let face = self.withholds_faces.then(|| faces::suspect(set)).flatten();
+        let series = face.map(|_| self.series_id(set, record));
+        let series_decision = series.as_ref().and_then(|id| self.decisions.get(id));
         let mut inspection = Inspection {
+            series,
             decision: self.decisions.get(&id).copied(),
             id,
             is_skipped: has_pixels,
@@ -128,8 +140,21 @@ impl Inspector {
         };
         inspection.has_stray_mask =
             inspection.masks.iter().any(|at| self.masks[*at].lies_outside(set));
+        if series_decision == Some(&ImageDecision::Reject) {
+            inspection.decision = Some(ImageDecision::Reject);
+        }
         let verdict = match inspection.decision {
             Some(ImageDecision::Reject) => Verdict::Rejected,
+            _ if let Some(reason) = face.filter(|_| series_decision.is_none()) => {
+                let review = self.review.as_ref().zip(inspection.series.as_ref());
+                if review.is_some_and(|(review, id)| review.lacks(id)) {
+                    inspection.preview = detached.or_else(|| PixelData::find(set)).and_then(|it| {
+                        let frames = Frames::new(set, frame, &it, limit).ok()?;
+                        preview::render(&frames, it.store, frames.shape.frames / 2, &[])
+                    });
+                }
+                Verdict::Withheld(reason)
+            }
             _ if !has_pixels => Verdict::Unchanged,
             None if !self.searches => Verdict::Unchanged,
             _ if overlays::is_in_pixels(set) => Verdict::Withheld(Withheld::Overlay),
@@ -144,6 +169,14 @@ impl Inspector {
         };
         inspection.is_covered = matches!(verdict, Verdict::Covered(_));
         (verdict, inspection)
+    }
+
+    /// An image without a series stands for itself.
+    fn series_id(&self, set: &DataSet<'_>, record: &Record<'_>) -> ImageId {
+        const SERIES: Tag = Tag(0x0020, 0x000e);
+        let uid = set.text(SERIES);
+        let series = if uid.is_empty() { record.leaf() } else { uid.as_bytes() };
+        ImageId::new(&self.ids.tag(&[b"series", series]))
     }
 
     fn examine(
@@ -220,6 +253,20 @@ impl Inspector {
     ) {
         let Inspection { id, decision, is_skipped, is_covered, masks, preview, .. } = inspection;
         counts.unused_decisions.remove(&id);
+        if let Some(series) = inspection.series {
+            counts.unused_decisions.remove(&series);
+            if let Some(Outcome::Withheld(reason)) = outcome
+                && reason.is_face()
+            {
+                let (name, withheld) = (format!("{name} …"), Some(series_words(*reason)));
+                if let Some(review) = &self.review {
+                    review.add(PendingImage { id: series, name, withheld, preview });
+                }
+                counts.unused_masks.retain(|mask| !masks.contains(mask));
+                counts.faces += 1;
+                return;
+            }
+        }
         counts.unused_masks.retain(|mask| !masks.contains(mask));
         counts.rejected += u64::from(decision == Some(ImageDecision::Reject));
         let withheld = match outcome {
@@ -239,6 +286,11 @@ impl Inspector {
             review.add(PendingImage { id, name: name.to_owned(), withheld, preview });
         }
     }
+}
+
+fn series_words(reason: Withheld) -> Words {
+    let Words { en, zh } = reason.words();
+    words!("{en}; your answer holds for the whole series", "{zh}；您的决定适用于整个序列")
 }
 
 /// The verdict on pixels that cannot be decoded.

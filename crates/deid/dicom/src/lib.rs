@@ -100,5 +100,5 @@ pub use place::{Place, PlaceError};
 pub use reading::read_patient;
 pub use reading::{attributes, patient, people_in};
 pub use recode::{Recoder, recoded_attributes};
-pub use survey::{scan, scan_checked};
+pub use survey::{find_damaged, scan, scan_checked};
 pub use tally::Tally;

@@ -58,14 +58,16 @@ impl Withheld {
     }
 
     /// The reason in both languages.
-    pub(crate) fn words(self) -> Words {
+    pub fn words(self) -> Words {
         let zh = match self {
             Withheld::Annotated => "图像声明含有烧录文字",
             Withheld::Text => "图像中疑似有烧录文字",
             Withheld::Device => "此类设备会把患者信息写入图像",
             Withheld::Compressed => "压缩格式不受支持，或单帧所需内存超过 `--memory`",
             Withheld::Unreadable => "像素数据与图像属性不符",
-            _ => "像素中可能含有身份信息",
+            Withheld::Directory => "文件目录（DICOMDIR），其中的文件名在发布包中已改变",
+            Withheld::Overlay => "像素中嵌有叠加层",
+            Withheld::Recognizable | Withheld::Photograph | Withheld::Head => "可能显示面部",
         };
         Words { en: self.to_string(), zh: zh.to_owned() }
     }

@@ -3,6 +3,8 @@
 //! The first rule that matches an attribute by its kind or place decides. Attributes that no rule
 //! matches follow the options that the plan selects, and then the Basic Profile.
 
+mod selection;
+
 use dicom_core::{Tag, VR};
 use dicom_dictionary_std::tags;
 use foldhash::{HashMap, HashMapExt};
@@ -12,6 +14,7 @@ use medveil_deid_core::loss::Loss;
 use medveil_deid_core::plan::{Clean, Images, Match, Plan, Retain};
 use medveil_deid_core::study::Study;
 
+use self::selection::Selection;
 use crate::added::Addition;
 use crate::dates;
 use crate::element::{is_known, representation};
@@ -117,6 +120,7 @@ pub(crate) struct Rules {
     /// Sorted by group and element.
     private: Vec<(u16, String, u8, Decision)>,
     pub actions: Vec<Prepared>,
+    pub selection: Selection,
     pub claims: Claims,
     /// The transformation that makes new UIDs.
     pub renumber: Box<dyn Transform>,
@@ -216,6 +220,10 @@ impl<'a> Builder<'a> {
     }
 
     fn build(mut self) -> Result<Rules, PlanFault> {
+        // The rules that select images decide about no attribute.
+        let selection = Selection::new(self.plan, self.study, &self.places)?;
+        self.plan.filters().for_each(|(rule, _)| self.places[rule] = None);
+
         let mut tags: Vec<Tag> = attributes().map(|(tag, _)| tag).collect();
         tags.extend(self.places.iter().flatten().filter_map(|place| match place {
             Place::Standard(tags) => tags.last().copied(),
@@ -250,6 +258,7 @@ impl<'a> Builder<'a> {
             || self.places.contains(&Some(Place::All));
         Ok(Rules {
             is_recoded: self.is_recoded,
+            selection,
             additions: self.additions(&all)?,
             keeps_numbers: self.keeps_numbers(&all),
             attributes: all,
@@ -283,7 +292,7 @@ impl<'a> Builder<'a> {
 
     /// Whether the plan keeps measures, and releases the texts of reports.
     fn keeps_numbers(&self, all: &HashMap<Tag, Placed>) -> bool {
-        let rule = self.plan.rules.iter().find(|rule| rule.matcher == Match::Kind(Kind::Measure));
+        let rule = self.plan.rule_for_kind(Kind::Measure);
         rule.is_some_and(|rule| rule.action.on_whole() == Some(Effect::Kept))
             && all.get(&tags::TEXT_VALUE).is_some_and(|text| text.decision.fate != Fate::Remove)
     }
@@ -326,7 +335,7 @@ impl<'a> Builder<'a> {
             if vr == VR::TM && shifts && known.is_some_and(|known| !known.options.contains('m')) {
                 decision.fate = Fate::Remove;
             }
-            if shifts && tag.is_some_and(dates::is_shared) {
+            if shifts && tag.is_some_and(dates::tells_shift) {
                 decision.fate = Fate::Remove;
             }
             if shifts && tag.is_some_and(dates::is_public) {
@@ -402,9 +411,9 @@ impl<'a> Builder<'a> {
             }
             return Ok(match letter {
                 'm' if tag.is_some_and(dates::is_public) => Fate::Keep,
-                'm' if tag.is_some_and(dates::is_shared) => Fate::Remove,
-                // A shift moves whole days, so times and the offset of their zone stay.
-                'm' if matches!(vr, VR::TM | VR::SH) => Fate::Keep,
+                'm' if tag.is_some_and(dates::tells_shift) => Fate::Remove,
+                // A shift moves whole days, so times stay.
+                'm' if vr == VR::TM => Fate::Keep,
                 'm' => {
                     let (plan, default) = (self.plan, action("shift-date"));
                     let shift = plan.common_shift().or(plan.true_dates()).unwrap_or(&*default);

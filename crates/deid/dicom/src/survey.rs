@@ -74,12 +74,26 @@ pub fn scan_checked(
     Ok((FORMAT.to_owned(), seen.into_iter().filter_map(finding).collect()))
 }
 
-fn look(
-    file: &[u8],
-    limit: usize,
-    seen: &mut BTreeMap<Tag, AttributeFindings>,
-    options: Options,
-) -> Result<(), ImageError> {
+/// Reports each image whose attributes cannot be read, or that is cut short.
+///
+/// # Errors
+/// A file cannot be opened.
+pub fn find_damaged(
+    images: &[Image],
+    job: &Job<'_>,
+    report: &mut dyn FnMut(&Image, ImageError),
+) -> Result<(), FilesError> {
+    for image in images {
+        job.check().map_err(|_| FilesError::Interrupted)?;
+        if let Err(error) = texts(&read(image, job)?, job.memory, &mut |_, _, _| {}) {
+            report(image, error);
+        }
+    }
+    Ok(())
+}
+
+/// Passes the texts of a file to `show`.
+fn texts(file: &[u8], limit: usize, show: &mut dyn FnMut(Tag, VR, &str)) -> Result<(), ImageError> {
     let frame = Frame::of(file)?;
     let unpacked =
         if frame.is_deflated() { Some(inflate(&file[frame.start..], limit)?) } else { None };
@@ -87,7 +101,16 @@ fn look(
     let mut elements = Vec::new();
     index(bytes, start, frame.encoding, &mut elements)?;
     let letters = DataSet::new(bytes, frame.encoding, &elements)?.letters;
-    values(bytes, start..bytes.len(), frame.encoding, &letters, 0, &mut |tag, vr, text| {
+    values(bytes, start..bytes.len(), frame.encoding, &letters, 0, show)
+}
+
+fn look(
+    file: &[u8],
+    limit: usize,
+    seen: &mut BTreeMap<Tag, AttributeFindings>,
+    options: Options,
+) -> Result<(), ImageError> {
+    texts(file, limit, &mut |tag, vr, text| {
         let found = seen.entry(tag).or_insert_with(|| {
             let kind = attribute_of(tag).and_then(|known| known.kind);
             let by_vr = (vr == VR::PN).then_some(Kind::PersonName);

@@ -8,6 +8,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use medveil_errors::phrase;
+use medveil_scratch::Storage;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use ureq::http::{HeaderValue, Response};
@@ -25,6 +26,7 @@ pub struct Pacs<'a> {
     authorization: Mutex<Option<HeaderValue>>,
     max_image: u64,
     cancelled: &'a AtomicBool,
+    storage: Storage,
 }
 
 /// The files of a study that was retrieved.
@@ -109,7 +111,13 @@ impl<'a> Pacs<'a> {
     ) -> Result<Self, PacsError> {
         let agent = http_agent(!address.root().starts_with("http:"));
         let authorization = Mutex::new(address.authorization()?);
-        Ok(Pacs { address, agent, authorization, max_image, cancelled })
+        Ok(Pacs { address, agent, authorization, max_image, cancelled, storage: Storage::Plain })
+    }
+
+    /// Sets how retrieved images are written. A working copy of them is sealed.
+    #[must_use]
+    pub fn with_storage(self, storage: Storage) -> Self {
+        Pacs { storage, ..self }
     }
 
     /// The studies that the search finds, in the order of their UIDs.
@@ -265,7 +273,9 @@ impl<'a> Pacs<'a> {
         folder: &Path,
         retrieved: &mut Retrieved,
     ) -> Result<bool, PacsError> {
-        let mut file = tempfile::NamedTempFile::new_in(folder).map_err(PacsError::Write)?;
+        let (file, path) =
+            tempfile::NamedTempFile::new_in(folder).map_err(PacsError::Write)?.into_parts();
+        let mut file = self.storage.begin(file).map_err(PacsError::Write)?;
         let (mut digest, mut head, mut size) = (Sha256::new(), Vec::new(), 0);
         let is_part = parts.next_part(&mut |bytes| {
             self.check()?;
@@ -287,7 +297,8 @@ impl<'a> Pacs<'a> {
         let has_header = head.get(HEAD - 4..) == Some(b"DICM");
         let ending = if has_header { "dcm" } else { "withheld" };
         let name = format!("{}.{ending}", hex::encode(&digest.finalize()[..16]));
-        file.persist(folder.join(&name)).map_err(|error| PacsError::Write(error.error))?;
+        file.finish().map_err(PacsError::Write)?;
+        path.persist(folder.join(&name)).map_err(|error| PacsError::Write(error.error))?;
         match has_header {
             true => retrieved.images += 1,
             false => retrieved.withheld.push(name),

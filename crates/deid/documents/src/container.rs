@@ -23,8 +23,8 @@ pub enum Container {
 pub struct Extracted {
     /// Line feeds end paragraphs and rows, and tabs separate cells.
     pub text: String,
-    /// The number of images, embedded objects, PDF form fields, struck-out passages and unknown
-    /// symbols, which are not in the text.
+    /// The number of images, embedded objects, PDF form fields, struck-out or invisible passages
+    /// and unknown symbols, which are not in the text.
     pub omitted: usize,
 }
 

@@ -7,6 +7,7 @@ use roxmltree::Node;
 use zip::ZipArchive;
 use zip::result::ZipError;
 
+use crate::colour::Colour;
 use crate::decode_markup;
 use crate::draft::{Draft, Style};
 use crate::error::{Budget, DocumentError};
@@ -70,6 +71,11 @@ struct Format {
     is_hidden: Option<bool>,
     is_struck: Option<bool>,
     is_raised: Option<bool>,
+    /// The inner `None` is Word's automatic colour.
+    ink: Option<Option<Colour>>,
+    highlight: Option<Option<Colour>>,
+    /// The inner `None` is a background that is not known, such as that of a shape.
+    paper: Option<Option<Colour>>,
 }
 
 impl Reader {
@@ -77,7 +83,14 @@ impl Reader {
         for style in root.children() {
             let Some(id) = attribute(style, "styleId") else { continue };
             let base = setting(style, "basedOn").map(str::to_owned);
-            self.styles.insert(id.to_owned(), (Format::read(style), base));
+            let mut format = Format::read(style).over(Format::shaded(style, "pPr"));
+            // Which cells a table's style shades is not worked out.
+            if attribute(style, "type") == Some("table")
+                && style.descendants().any(|part| part.tag_name().name() == "shd")
+            {
+                format.paper = Some(None);
+            }
+            self.styles.insert(id.to_owned(), (format, base));
         }
     }
 
@@ -87,12 +100,24 @@ impl Reader {
         bases.take(MAX_BASES).fold(Format::default(), |format, (base, _)| format.over(*base))
     }
 
+    fn table_style(&self, table: Node<'_, '_>) -> Format {
+        let id = child(table, "tblPr").and_then(|properties| setting(properties, "tblStyle"));
+        self.named_style(id).backdrop()
+    }
+
     fn walk(&mut self, node: Node<'_, '_>, outer: Format) {
         let name = node.tag_name().name();
         let named =
             |group, key| self.named_style(child(node, group).and_then(|group| setting(group, key)));
         let format = match name {
-            "p" => named("pPr", "pStyle"),
+            "p" => Format::shaded(node, "pPr").over(named("pPr", "pStyle")).over(outer.backdrop()),
+            "tc" => Format::shaded(node, "tcPr").over(outer),
+            "tbl" => Format::shaded(node, "tblPr").over(self.table_style(node)).over(outer),
+            "txbxContent" => Format { paper: Some(None), ..outer },
+            "document" if child(node, "background").is_some() => {
+                let colour = child(node, "background").and_then(|it| attribute(it, "color"));
+                Format { paper: Some(colour.and_then(Colour::parse)), ..outer }
+            }
             "r" => Format::read(node).over(named("rPr", "rStyle")).over(outer),
             _ => outer,
         };
@@ -146,7 +171,40 @@ impl Format {
             is_hidden: flag("vanish"),
             is_struck: flag("strike").max(flag("dstrike")),
             is_raised: setting(properties, "vertAlign").map(|align| align == "superscript"),
+            ink: setting(properties, "color").map(Colour::parse),
+            highlight: setting(properties, "highlight")
+                .filter(|it| *it != "none")
+                .map(Colour::parse),
+            paper: Format::shaded(owner, "rPr").paper,
         }
+    }
+
+    /// The background that this group of an element's properties states.
+    fn shaded(owner: Node<'_, '_>, group: &str) -> Format {
+        let Some(shading) = child(owner, group).and_then(|group| child(group, "shd")) else {
+            return Format::default();
+        };
+        let paper = match attribute(shading, "val") {
+            Some("solid") => Some(attribute(shading, "color").and_then(Colour::parse)),
+            Some("nil") => None,
+            Some("clear") | None => attribute(shading, "fill").and_then(Colour::parse).map(Some),
+            Some(_) => Some(None),
+        };
+        Format { paper, ..Format::default() }
+    }
+
+    /// All that a paragraph takes from what surrounds it.
+    fn backdrop(self) -> Format {
+        Format { paper: self.paper, ..Format::default() }
+    }
+
+    /// The automatic colour adapts to shading, but not to a highlight.
+    fn is_invisible(self) -> bool {
+        let (ink, paper) = match self.highlight {
+            Some(highlight) => (self.ink.flatten().or(Some(Colour::BLACK)), highlight),
+            None => (self.ink.flatten(), self.paper.unwrap_or(Some(Colour::WHITE))),
+        };
+        ink.zip(paper).is_some_and(|(ink, paper)| ink.blends_with(paper))
     }
 
     fn over(self, below: Format) -> Format {
@@ -155,6 +213,9 @@ impl Format {
             is_hidden: self.is_hidden.or(below.is_hidden),
             is_struck: self.is_struck.or(below.is_struck),
             is_raised: self.is_raised.or(below.is_raised),
+            ink: self.ink.or(below.ink),
+            highlight: self.highlight.or(below.highlight),
+            paper: self.paper.or(below.paper),
         }
     }
 
@@ -162,6 +223,7 @@ impl Format {
         Style {
             font: self.font.flatten(),
             is_struck: self.is_struck == Some(true),
+            is_invisible: self.is_invisible(),
             is_raised: self.is_raised == Some(true),
         }
     }

@@ -14,6 +14,8 @@ use crate::symbols::SymbolFont;
 pub(crate) struct Style {
     pub(crate) font: Option<SymbolFont>,
     pub(crate) is_struck: bool,
+    /// Whether a reader of the document cannot see it.
+    pub(crate) is_invisible: bool,
     pub(crate) is_raised: bool,
 }
 
@@ -28,12 +30,12 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// Appends text as it is meant. Struck-out words are left out, like deleted ones.
+    /// Appends text as it is meant. Struck-out and invisible words are left out, like deleted ones.
     pub(crate) fn write(&mut self, text: &str, style: Style) {
         if text.is_empty() {
             return;
         }
-        if style.is_struck {
+        if style.is_struck || style.is_invisible {
             self.omitted += usize::from(!text.trim().is_empty());
             return;
         }

@@ -18,7 +18,7 @@
 //! | module | subject |
 //! |---|---|
 //! | `container` | recognises a document and extracts its text |
-//! | `draft`, `symbols` | the model that all readers write; symbol fonts |
+//! | `draft`, `symbols`, `colour` | the model that all readers write; symbol fonts; contrast |
 //! | `docx`, `rtf`, `html`, `pdf` | the text of each format |
 //! | [`cda`] | C-CDA and WS/T 500 |
 //! | [`json_lines`] | one JSON object a line |
@@ -26,6 +26,7 @@
 //! | `error` | the reasons to withhold a document |
 
 pub mod cda;
+mod colour;
 mod container;
 mod docx;
 mod draft;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, WINDOWS_1252, X_USER_DEFINED};
 
+use crate::colour::Colour;
 use crate::draft::{Draft, Style};
 use crate::error::{DocumentError, MAX_DEPTH};
 use crate::symbols::{SymbolFont, field_symbol};
@@ -64,6 +65,11 @@ struct Reader<'a> {
     /// How many characters are still to be skipped as the substitute of a `\u`.
     substitutes: u16,
     is_in_table: bool,
+    /// The table of colours, and the entry that is being read. `None` is the automatic colour.
+    colours: Vec<Option<Colour>>,
+    next_colour: Option<Colour>,
+    /// Whether the cells of the latest row have a background.
+    has_shaded_cells: bool,
     out: Draft,
 }
 
@@ -80,6 +86,7 @@ struct Field {
 /// The skipped groups whose text is needed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Setting {
+    Colour,
     FontName,
     Instruction,
 }
@@ -87,6 +94,12 @@ enum Setting {
 /// The state that ends with a closing brace.
 #[derive(Clone, Copy, Default)]
 struct Group {
+    /// Places in the table of colours; 0 is none.
+    ink: u16,
+    highlight: u16,
+    shading: u16,
+    paragraph_shading: u16,
+    is_in_shape: bool,
     is_skipped: bool,
     is_hidden: bool,
     is_deleted: bool,
@@ -170,6 +183,7 @@ impl<'a> Reader<'a> {
     }
 
     fn word(&mut self, word: &str, number: u16) {
+        self.colouring(word, number);
         if self.formatting(word, number) {
             return;
         }
@@ -247,8 +261,47 @@ impl<'a> Reader<'a> {
         false
     }
 
+    /// Applies the words for colours.
+    fn colouring(&mut self, word: &str, number: u16) {
+        let group = &mut self.group;
+        match word {
+            "colortbl" => (group.setting, self.colours) = (Some(Setting::Colour), Vec::new()),
+            "cf" => group.ink = number,
+            "highlight" => group.highlight = number,
+            "cb" | "chcbpat" => group.shading = number,
+            "cbpat" => group.paragraph_shading = number,
+            "pard" => group.paragraph_shading = 0,
+            "plain" => (group.ink, group.highlight, group.shading) = (0, 0, 0),
+            "shptxt" => group.is_in_shape = true,
+            "trowd" => self.has_shaded_cells = false,
+            "clcbpat" | "clcbpatraw" | "trcbpat" => self.has_shaded_cells = true,
+            _ => {
+                if let Some(at) = ["red", "green", "blue"].iter().position(|name| *name == word) {
+                    self.next_colour.get_or_insert(Colour::BLACK).0[at] = number as u8;
+                }
+            }
+        }
+    }
+
+    /// The automatic colour adapts to shading, but not to a highlight.
+    fn is_invisible(&self) -> bool {
+        let Group { ink, highlight, shading, paragraph_shading, is_in_shape, .. } = self.group;
+        let colour = |at: u16| *self.colours.get(usize::from(at)).filter(|_| at > 0)?;
+        if let Some(highlight) = colour(highlight) {
+            return colour(ink).unwrap_or(Colour::BLACK).blends_with(highlight);
+        }
+        let is_unknown = is_in_shape || self.is_in_table && self.has_shaded_cells;
+        let page = Some(Colour::WHITE).filter(|_| !is_unknown);
+        let paper = colour(shading).or(colour(paragraph_shading)).or(page);
+        colour(ink).zip(paper).is_some_and(|(ink, paper)| ink.blends_with(paper))
+    }
+
     fn add_to_setting(&mut self, setting: Setting, bytes: &[u8]) {
-        if setting == Setting::FontName && bytes == b";" {
+        if setting == Setting::Colour {
+            if bytes == b";" && self.colours.len() < usize::from(u16::MAX) {
+                self.colours.push(self.next_colour.take());
+            }
+        } else if setting == Setting::FontName && bytes == b";" {
             let font = SymbolFont::named(&std::mem::take(&mut self.setting));
             self.symbol_fonts.extend(self.group.font.zip(font));
         } else if self.setting.len() < MAX_SETTING {
@@ -282,6 +335,7 @@ impl<'a> Reader<'a> {
             let style = Style {
                 font: font.copied().filter(|_| encoding != UTF_8),
                 is_struck: self.group.is_struck && bytes != b"\n",
+                is_invisible: self.is_invisible() && bytes != b"\n",
                 is_raised: is_raised || self.group.is_moved_up,
             };
             if self.pending_encoding != Some(encoding) || self.pending_style != style {

@@ -98,6 +98,7 @@ mod rename;
 pub mod scan;
 mod screen;
 pub mod security;
+mod selection;
 pub mod splice;
 mod survey;
 mod texts;
@@ -117,6 +118,7 @@ pub use outline::Outline;
 use path::{Path, PathError};
 use scan::{Fault, FaultKind, Skimmer};
 use security::Labels;
+use selection::{Filter, FilterScratch};
 use splice::{ByKind, Prepared, Refused, Splicer, Workspace};
 pub use survey::scan as scan_file;
 pub use survey::{by_path, scan_checked};
@@ -127,6 +129,7 @@ use walk::{Fate, Tape, Walker, What};
 pub struct FhirExecutor {
     program: Arc<Program>,
     rules: Vec<Prepared>,
+    filters: Vec<Filter>,
     /// The rules that have a privacy loss.
     noisy: Vec<usize>,
     /// The place of each rule in the plan.
@@ -263,6 +266,7 @@ pub struct Scratch {
     automaton: Automaton,
     /// Reads released records, whose elements must not mark any rule as used.
     recounter: Option<Automaton>,
+    filters: Vec<FilterScratch>,
     tape: Tape,
     skimmer: Skimmer,
     work: Workspace,
@@ -379,6 +383,7 @@ impl FhirExecutor {
             program: Arc::new(program),
             noisy: (0..rules.len()).filter(|at| rules[*at].cost != (0, 0)).collect(),
             rules,
+            filters: Filter::all(plan, study)?,
             numbers,
             plan_rules: plan.rules.len(),
             invalid: plan.head.invalid,
@@ -489,6 +494,7 @@ impl FhirExecutor {
         Scratch {
             automaton: Automaton::new(Arc::clone(&self.program)),
             recounter: None,
+            filters: self.filters.iter().map(Filter::scratch).collect(),
             tape: Tape { counts, ..Tape::default() },
             skimmer: Skimmer::default(),
             work: Workspace::new(
@@ -546,7 +552,17 @@ impl FhirExecutor {
             }
             Err(Fault { offset, kind }) => return Err(error(offset, RecordFault::Malformed(kind))),
         }
+
+        let mut unselected = Vec::new();
+        for (filter, memory) in self.filters.iter().zip(&mut scratch.filters) {
+            filter
+                .find(text, memory, &mut unselected)
+                .map_err(|Fault { offset, kind }| error(offset, RecordFault::Malformed(kind)))?;
+        }
+        unselected.sort_unstable();
+
         let splicer = Splicer {
+            unselected: &unselected,
             text,
             tape,
             automaton,
@@ -588,6 +604,9 @@ impl FhirExecutor {
         let mut met = vec![false; self.plan_rules];
         for (number, governed) in self.numbers.iter().zip(scratch.automaton.met()) {
             met[*number] = *governed;
+        }
+        for (filter, memory) in self.filters.iter().zip(&scratch.filters) {
+            met[filter.rule] = memory.is_met();
         }
         Tally {
             written: scratch.written,

@@ -205,6 +205,8 @@ pub struct Splicer<'a> {
     /// The automaton of the first step.
     pub automaton: &'a Automaton,
     pub rules: &'a [Prepared],
+    /// The sorted offsets of the resources that `drop-row` rules leave out.
+    pub unselected: &'a [u32],
     /// The identity of the record, for random choices.
     pub record: &'a Record<'a>,
     /// The treatment of values that their action refuses.
@@ -217,6 +219,10 @@ impl Splicer<'_> {
     /// Writes the output; `false` if the whole record is dropped.
     pub fn run(mut self, out: &mut Vec<u8>) -> Result<bool, Refused> {
         self.start();
+        let unselected = self.unselected_entries();
+        if unselected.contains(&0) {
+            return Ok(false);
+        }
         for at in 0..self.tape.entries.len() {
             let entry = self.tape.entries[at];
             match entry.what {
@@ -238,7 +244,7 @@ impl Splicer<'_> {
                 What::Null | What::Container { .. } => {}
             }
         }
-        for entry in self.unlisted()?.into_iter().chain(self.held_back()) {
+        for entry in self.unlisted()?.into_iter().chain(self.held_back()).chain(unselected) {
             if entry == 0 {
                 return Ok(false);
             }
@@ -257,6 +263,12 @@ impl Splicer<'_> {
         let whole = Range { from: 0, to: self.text.len(), first: 0, last: entries.len() };
         emit(self.text.as_bytes(), entries, whole, &work.inserts, &work.replacements, out);
         Ok(true)
+    }
+
+    fn unselected_entries(&self) -> Vec<usize> {
+        let entries = self.tape.resources.iter().map(|resource| resource.entry as usize);
+        let offset = |at: &usize| &self.tape.entries[*at].value;
+        entries.filter(|at| self.unselected.binary_search(offset(at)).is_ok()).collect()
     }
 
     fn start(&mut self) {

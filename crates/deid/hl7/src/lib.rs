@@ -102,5 +102,5 @@ pub use recent::RecentSegments;
 pub use recode::{Recoder, recoded_attributes};
 pub use records::split;
 pub use separators::Separators;
-pub use survey::scan;
+pub use survey::{first_damage, scan};
 pub use tally::Tally;

@@ -8,7 +8,7 @@
 use std::collections::HashMap;
 
 use medveil_deid_core::action::{
-    Change, Effect, GENERALIZE, Method, Reads, Site, Takes, Transform,
+    Change, Effect, GENERALIZE, Method, Reads, RowFilter, Site, Takes, Transform,
 };
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::loss::Loss;
@@ -64,6 +64,8 @@ pub(crate) struct PartRule {
     pub form: Form,
     /// Whether it is kept for its content, and searched for identifiers that do not belong there.
     pub watched: bool,
+    /// The index in [`Rules::filters`] of the rules that select messages by it.
+    pub filters: Option<u16>,
 }
 
 /// Components with their subcomponents.
@@ -145,6 +147,8 @@ impl ValueRule {
 pub(crate) struct Rules {
     pub fields: Vec<FieldRule>,
     pub actions: Vec<Prepared>,
+    /// Sets of tests that select messages, each with the number of its rule.
+    pub filters: Vec<Vec<(usize, RowFilter)>>,
     /// Rules for OBX-5, by the type that OBX-2 names.
     values: foldhash::HashMap<&'static [u8], ValueRule>,
     /// The kinds that the plan changes or removes.
@@ -205,6 +209,7 @@ struct Builder<'a> {
     places: Vec<Option<Place>>,
     fields: Vec<FieldRule>,
     actions: Vec<Prepared>,
+    filters: Vec<Vec<(usize, RowFilter)>>,
     /// The number of each action that is bound.
     bound: HashMap<Binding, u16>,
     /// Rules of fields that no rule names by place. Fields with the same type and meaning share
@@ -235,6 +240,7 @@ impl<'a> Builder<'a> {
             places,
             fields,
             actions,
+            filters: Vec::new(),
             bound,
             alike,
             watches: hides_identifiers(plan),
@@ -271,7 +277,8 @@ impl<'a> Builder<'a> {
         }
         let unknown = self.segment(b"???")?;
         let hidden = Kind::ALL.iter().copied().filter(|kind| hides(self.plan, *kind)).collect();
-        Ok(Rules { fields: self.fields, actions: self.actions, values, hidden, segments, unknown })
+        let Builder { fields, actions, filters, .. } = self;
+        Ok(Rules { fields, actions, filters, values, hidden, segments, unknown })
     }
 
     fn value(&mut self, field: Field) -> Result<ValueRule, PlanFault> {
@@ -351,14 +358,17 @@ impl<'a> Builder<'a> {
             }
         }
         let first = parts.first().and_then(|parts| parts.first()).unwrap_or(&beyond).decision;
-        let is_same = |part: &PartRule| part.decision == first && part.alone == first;
+        let is_same = |part: &PartRule| {
+            part.decision == first && part.alone == first && part.filters.is_none()
+        };
         let others = numbers.iter().flat_map(|(_, parts)| parts);
         let is_whole = parts.iter().chain(others).flatten().chain([&beyond]).all(is_same);
         let whole = Some(first).filter(|first| is_whole && !matches!(first.fate, Fate::Apply(_)));
         let watched = parts.iter().flatten().chain([&beyond]).any(|part| part.watched);
         let at = u16::try_from(self.fields.len()).map_err(|_| self.too_many())?;
-        let alone = parts.first().and_then(|parts| parts.first()).unwrap_or(&beyond).alone;
-        let kept_alone = Some(alone).filter(|alone| alone.fate == Fate::Keep);
+        let main = parts.first().and_then(|parts| parts.first()).unwrap_or(&beyond);
+        let kept_alone =
+            Some(main.alone).filter(|alone| alone.fate == Fate::Keep && main.filters.is_none());
         let is_number =
             matches!(first.fate, Fate::Apply(at) if self.actions[usize::from(at)].is_token);
         self.fields.push(FieldRule {
@@ -427,7 +437,30 @@ impl<'a> Builder<'a> {
             .is_some_and(|rule| matches!(rule.matcher, Match::Hl7(_)));
         let is_kept = decision.fate == Fate::Keep;
         let watched = self.watches && is_kept && !by_place && may_hide(part.meaning);
-        Ok(PartRule { decision, alone, beside: part.beside, minor: part.minor, form, watched })
+        let (Part { beside, minor, .. }, filters) = (part, self.filters(place, part)?);
+        Ok(PartRule { decision, alone, beside, minor, form, watched, filters })
+    }
+
+    /// Binds the rules that select messages by a value.
+    fn filters(&mut self, place: &Place, part: Part) -> Result<Option<u16>, PlanFault> {
+        let kind = if let Meaning::Kind(kind) = part.meaning { Some(kind) } else { None };
+        let mut filters = Vec::new();
+        for (rule, found) in self.plan.filters() {
+            let by_kind = kind.is_some_and(|kind| found.matcher == Match::Kind(kind));
+            let by_place = self.places[rule]
+                .is_some_and(|named| named.covers(place) && (named.component > 0 || !part.beside));
+            if by_kind || by_place {
+                let site = Site { study: self.study, kind, label: "filter" };
+                let filter = RowFilter::new(&*found.action, &site)
+                    .map_err(|fault| PlanFault { rule, fault: RuleFault::Action(fault) })?;
+                filters.push((rule, filter));
+            }
+        }
+        if filters.is_empty() {
+            return Ok(None);
+        }
+        self.filters.push(filters);
+        u16::try_from(self.filters.len() - 1).map(Some).map_err(|_| self.too_many())
     }
 
     /// The treatment by the first rule that matches a value.
@@ -522,7 +555,7 @@ fn hides_identifiers(plan: &Plan) -> bool {
 }
 
 fn hides(plan: &Plan, kind: Kind) -> bool {
-    match plan.rules.iter().find(|rule| rule.matcher == Match::Kind(kind)) {
+    match plan.rule_for_kind(kind) {
         Some(rule) => rule.action.method().change != Change::Kept,
         None => plan.head.unmatched == Unmatched::Drop,
     }

@@ -9,6 +9,7 @@ use std::io::Read;
 use medveil_deid_core::detect::{ColumnFinding, Options, TableScanner, Thoroughness};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
+use medveil_errors::message;
 
 use crate::escape;
 use crate::fault::FileError;
@@ -75,6 +76,28 @@ pub fn scan(
         Some(ColumnFinding { name: place.to_string(), kind, confidence, ..found })
     };
     Ok((FORMAT.to_owned(), places.into_iter().filter_map(finding).collect()))
+}
+
+/// The fault of the first message that cannot be opened, with its line.
+///
+/// # Errors
+/// A file that cannot be read or split.
+pub fn first_damage(
+    input: impl Read + Send,
+    letters: Option<Letters>,
+    job: &Job<'_>,
+) -> Result<Option<medveil_errors::Message>, FileError> {
+    let (mut source, mut lines) = (Records::new(input, job), Vec::new());
+    while let Some(block) = source.next_block()? {
+        job.check().map_err(|_| FileError::Interrupted)?;
+        for (at, record) in block.records().enumerate() {
+            if let Err((_, fault)) = Message::open(record, letters, &mut lines) {
+                let line = block.line(at);
+                return Ok(Some(message!(fault, "line {line}: {fault}", "第 {line} 行：{fault}")));
+            }
+        }
+    }
+    if source.is_empty() { Err(FileError::Empty) } else { Ok(None) }
 }
 
 fn segment(

@@ -22,18 +22,18 @@
 //! // The key links releases to patients. Keep it, and the folder `hospital.key.studies`.
 //! create_key("hospital.key")?;
 //! let plan = Plan::built_in("hipaa-limited-data-set")?;
-//! let release = Study::new("diabetes", "hospital.key", plan).deliver(["visits.csv"], "release")?;
+//! let release = Study::new("diabetes", "hospital.key", plan).deliver(["visits.csv"], "draft")?;
 //!
-//! let visits = std::fs::read_to_string("release/visits.csv")?;
+//! let visits = std::fs::read_to_string("draft/visits.csv")?;
 //! assert!(visits.contains("6.1") && !visits.contains("P100231") && !visits.contains("Brook"));
 //! assert_eq!(release.files()[0].records_out, 2);
-//! assert_eq!(verify("release")?, Verdict::Holds);
+//! assert_eq!(verify("draft")?, Verdict::Draft);
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! Medveil guesses what each column holds. A release is a [draft](Release::is_draft) until a person
-//! has confirmed those guesses with `medveil review`, and the study has that
-//! [dictionary](Study::with_dictionary).
+//! Medveil guesses what each column holds. The output is a [draft](Release::is_draft), which must
+//! not be shared, until a person has confirmed those guesses with `medveil review`, and the study
+//! has that [dictionary](Study::with_dictionary).
 
 mod error;
 mod job;

@@ -90,7 +90,7 @@ impl Study {
 
         let inputs: Vec<PathBuf> = inputs.into_iter().map(Into::into).collect();
         let request = run.request(&inputs, Language::En).map_err(Error::invalid)?;
-        let approve = &mut |_: &_, _: &_| Ok(());
+        let approve = &mut |_: &_, _: &mut _| Ok(());
         let outcome =
             medveil_run::deidentify_and_approve(&request, out.as_ref(), false, &job(), approve);
         Ok(Release::new(outcome.map_err(Error::of_run)?, request.study))

@@ -14,6 +14,8 @@ use crate::job::job;
 pub enum Verdict {
     /// Everything that was checked holds.
     Holds,
+    /// The files are intact, but a draft, which must not be shared.
+    Draft,
     /// The release, its receipt or the raw data differ, in these ways.
     Differs(Vec<Message>),
     /// Nothing is wrong, but only the engine that made the release can repeat it.
@@ -45,6 +47,7 @@ pub(crate) fn check(folder: &Path, rerun: Option<&Rerun<'_>>) -> Result<Verdict,
     Ok(match found.repeated_by {
         _ if !differences.is_empty() => Verdict::Differs(differences),
         Some(engine) => Verdict::Unproven { engine },
+        None if found.draft => Verdict::Draft,
         None => Verdict::Holds,
     })
 }

@@ -79,6 +79,7 @@ mod shorthand;
 mod site;
 mod spelling;
 mod squeezed;
+mod stamps;
 mod stand_in;
 mod stream;
 mod terms;

@@ -106,7 +106,9 @@ impl Conclusion {
         let unconfirmed = &measurement.unconfirmed;
         let columns = unconfirmed.columns.values().map(|names| names.len()).sum();
         let mut conclusion = Conclusion {
-            draft: measurement.is_draft().then_some(Draft { tables: unconfirmed.tables, columns }),
+            draft: measurement
+                .is_draft()
+                .then_some(Draft { tables: unconfirmed.tables.len(), columns }),
             knows: measurement.assumed,
             guess: assumed.map(|grade| grade.guess),
             lower_guess: assumed.and_then(|grade| grade.lower_guess),
@@ -127,8 +129,8 @@ impl Conclusion {
     }
 
     /// What must be feared of a release that nobody has measured: every patient is found.
-    pub(crate) fn worst_case(plan: &Plan, is_draft: bool) -> Conclusion {
-        let (knows, lower_guess) = (Knowledge::assumed_by(plan), is_draft.then_some(1.0));
+    pub(crate) fn worst_case(plan: &Plan) -> Conclusion {
+        let knows = Knowledge::assumed_by(plan);
         let known = std::collections::BTreeSet::from([
             knows,
             knows.max(Knowledge::OneVisit),
@@ -137,7 +139,7 @@ impl Conclusion {
         let grades = known.into_iter().map(|knows| Grade {
             knows,
             guess: 1.0,
-            lower_guess,
+            lower_guess: None,
             interval: [0.0, 1.0],
             certain: 1.0,
             highest: 1.0,
@@ -150,10 +152,10 @@ impl Conclusion {
             ReleaseModel::Controlled | ReleaseModel::Enclave => NextStep::RequireControls,
         };
         Conclusion {
-            draft: is_draft.then_some(Draft { tables: 0, columns: 0 }),
+            draft: None,
             knows,
             guess: Some(1.0),
-            lower_guess,
+            lower_guess: None,
             limit: plan.privacy.as_ref().and_then(|privacy| privacy.max_risk),
             grades: grades.collect(),
             usefulness: Vec::new(),
@@ -170,7 +172,10 @@ impl Conclusion {
     fn steps(&self, report: &Report) -> Vec<NextStep> {
         let model = report.plan.release_model;
         let is_exposed = |grade: &Grade| grade.exceeds(convention(model).threshold);
-        let is_personal = self.grades.iter().any(is_exposed) || !self.not_measured.is_empty();
+
+        // No contract or judgement makes a draft fit to share.
+        let is_personal = !self.is_draft()
+            && (self.grades.iter().any(is_exposed) || !self.not_measured.is_empty());
         let has_changed = self.usefulness.iter().any(|figure| figure.changed);
         let (is_public, is_limited) = (model == ReleaseModel::Public, self.limit.is_some());
         if report.verdict == Verdict::Breached {

@@ -62,11 +62,8 @@ impl Statement {
     );
 
     /// The statement on a plan that was not tried. The caller adds its contents and its bounds.
-    pub fn worst_case(plan: &Plan, is_draft: bool) -> Statement {
-        Statement {
-            conclusion: Conclusion::worst_case(plan, is_draft),
-            manifest: Manifest::default(),
-        }
+    pub fn worst_case(plan: &Plan) -> Statement {
+        Statement { conclusion: Conclusion::worst_case(plan), manifest: Manifest::default() }
     }
 }
 

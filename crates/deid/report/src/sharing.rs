@@ -12,6 +12,8 @@ pub enum Sharing {
     Identified,
     /// It does not satisfy its plan.
     Withhold,
+    /// Nobody has confirmed what it holds.
+    Draft,
     /// It is personal data for named recipients.
     UnderContract,
     /// It is personal data that must not leave its protected environment.
@@ -40,6 +42,7 @@ impl Sharing {
                 "Do not share this release: it does not satisfy its plan.",
                 "请勿共享：发布包未满足方案要求。",
             ),
+            Sharing::Draft => Text::new("Do not share it.", "请勿共享。"),
             Sharing::UnderContract => {
                 Text::new("Share this release only under a contract.", "须签订协议后方可共享。")
             }
@@ -64,7 +67,7 @@ impl Sharing {
 
     fn headline(self, open_questions: usize) -> Words {
         let Text { en, zh } = self.text();
-        if open_questions == 0 || self.is_refusal() {
+        if open_questions == 0 || self.is_refusal() || self == Sharing::Draft {
             return self.text().into();
         }
         let questions = counted(open_questions, "open question", "open questions");
@@ -89,6 +92,8 @@ impl Conclusion {
             Sharing::Identified
         } else if has(NextStep::Withhold) {
             Sharing::Withhold
+        } else if self.is_draft() {
+            Sharing::Draft
         } else if has(NextStep::JudgePublication) {
             Sharing::JudgeFirst
         } else if has(NextStep::RequireControls) {

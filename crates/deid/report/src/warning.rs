@@ -46,6 +46,7 @@ impl Warning {
         "row-unit",
         "changing-states",
         "cleaned-texts",
+        "hidden",
         "part-missing",
         "time-zone",
         "implied-ages",
@@ -70,6 +71,8 @@ impl Warning {
     pub const RECODED: &str = "locally-recoded";
     /// The code of the warning that a released DICOM study lacks images.
     pub const INCOMPLETE_STUDY: &str = "incomplete-study";
+    /// Images await a decision, because they may show a face.
+    pub const FACES_WITHHELD: &str = "faces-withheld";
     /// The code of the note that a join holds in the release.
     pub const JOIN_CHECKED: &str = "join-checked";
     /// The code of the warning that the check has protected or joined a column.
@@ -190,6 +193,7 @@ impl Warning {
                 | Self::STUDY_DIFFERS
                 | Self::STUDY_RECORD
                 | Self::INCOMPLETE_STUDY
+                | Self::FACES_WITHHELD
                 | LOST
         )
     }

@@ -22,14 +22,14 @@ use medveil_deid_core::search::{Attribute, Problem, Recoding};
 use medveil_deid_core::utility::{Table as Columns, Workload, WorkloadReport};
 use medveil_deid_core::{hierarchy, utility};
 use medveil_errors::{Coded, message};
-use medveil_platform::private::StagedFile;
 use medveil_table::{Column, Counted, Distinct, Hidden, Recoded, Roles, Sought, Survey};
 use sha2::{Digest as _, Sha256};
 
-use crate::discovery::only;
+use crate::discovery::{Discovery, only};
 use crate::error::DatasetError;
 use crate::packing::{Output, Packing};
-use crate::source::{Source, SourceError, cache_heads, open};
+use crate::side_file::SideFile;
+use crate::source::{Source, SourceError, cache_heads, open, single};
 
 /// The input and the requirements of a generalisation.
 pub struct Anonymization<'a> {
@@ -89,11 +89,16 @@ pub fn count_at(
     day: Date,
     job: &Job<'_>,
 ) -> Result<Table, DatasetError> {
-    let mut source = table_source(request.input)?;
+    let found = Discovery::as_stated(&[request.input.to_owned()], &Default::default())?;
+    let mut source = single(request.input, found.report_skipped())?;
+    source.table()?;
     cache_heads(std::slice::from_mut(&mut source), job);
     let job = &source.job(job);
     let columns = columns(&source, job)?;
-    let spelt = ResolvedColumns::new(request, &columns);
+    let mut spelt = ResolvedColumns::new(request, &columns);
+    source
+        .keep_hidden(&[request.quasi_identifiers, request.sensitive, request.kept].concat(), job)?;
+    spelt.drop_unnamed(source.hidden_headers(job)?);
     let request = &spelt.request(request);
     check_roles(request)?;
     let subject = subject.or(medveil_table::subject_of(&columns)).map(str::to_owned);
@@ -166,7 +171,8 @@ impl Table {
 
     /// What the steward should check about the way the table was read.
     pub fn warnings(&self) -> Vec<medveil_words::Words> {
-        crate::intake::parts::warnings(&self.source).map(|warning| warning.words).collect()
+        let parts = crate::intake::parts::warnings(&self.source).map(|warning| warning.words);
+        parts.chain(self.source.hidden.notes()).collect()
     }
 
     /// Whether the hierarchies span so many combinations of levels that a search needs a deadline.
@@ -175,7 +181,7 @@ impl Table {
         self.problem.lattice_size() > 50_000_000
     }
 
-    /// Writes the generalised table to `out`, as a whole or not at all.
+    /// Writes the generalised table. It appears at `out` once its file is published.
     ///
     /// # Errors
     /// Files that cannot be read or written, and a table that has changed since it was counted.
@@ -185,26 +191,17 @@ impl Table {
         out: &Path,
         overwrite: bool,
         job: &Job<'_>,
-    ) -> Result<Recoded, DatasetError> {
+    ) -> Result<(Recoded, SideFile), DatasetError> {
         let failed = |error| DatasetError::File { file: out.display().to_string(), error };
         let unusable = |reason| DatasetError::Unusable { file: out.display().to_string(), reason };
-        if out.exists() && !overwrite {
-            return Err(unusable(message!(
-                "output.exists",
-                "exists; choose another name, or use --overwrite",
-                "已存在；请另选名称，或加 --overwrite"
-            )));
-        }
-        let folder =
-            out.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        let private = crate::temporary::PrivateFolder::new_in(folder).map_err(failed)?;
-        let staged = StagedFile::shared_in(private.path()).map_err(failed)?;
+        let staged = SideFile::shared(out, overwrite)?;
+        let (file, scratch) = (staged.path(), staged.scratch_folder());
         let packing = match self.source.format.facts().is_delimited {
             true => Packing::of_name(out),
             false => Packing::Plain,
         };
-        let place = staged.as_file().try_clone().map_err(failed)?;
-        let mut place = Output::new(place, packing, private.path()).map_err(failed)?;
+        let place = File::options().read(true).write(true).open(&file).map_err(failed)?;
+        let mut place = Output::new(place, packing, scratch).map_err(failed)?;
         let mut output = BufWriter::with_capacity(1 << 20, place.text());
         let (input, job) = (open(&self.source)?, &self.source.job(job));
         let recoded = self.source.table()?.recode(input, &mut output, &self.roles, recoding, job);
@@ -219,12 +216,11 @@ impl Table {
         output.flush().map_err(failed)?;
         drop(output);
         let path = || out.display().to_string();
-        place.finish(private.path()).map_err(|error| SourceError::Sheet { path: path(), error })?;
+        place.finish(scratch).map_err(|error| SourceError::Sheet { path: path(), error })?;
         if packing != Packing::Plain {
-            recoded.output_sha256 = sha256_of(staged.path()).map_err(failed)?;
+            recoded.output_sha256 = sha256_of(&file).map_err(failed)?;
         }
-        if overwrite { staged.persist(out) } else { staged.persist_new(out) }.map_err(failed)?;
-        Ok(recoded)
+        Ok((recoded, staged))
     }
 }
 
@@ -333,6 +329,13 @@ impl ResolvedColumns {
             kept: all(request.kept),
             weights: request.weights.iter().map(|(name, weight)| (spelt(name), *weight)).collect(),
         }
+    }
+
+    /// Leaves out the hidden columns for which nobody has answered by giving them a role.
+    fn drop_unnamed(&mut self, mut hidden: Vec<String>) {
+        let named = [&self.quasi_identifiers, &self.sensitive, &self.dropped, &self.kept];
+        hidden.retain(|name| !named.iter().any(|names| names.contains(name)));
+        self.dropped.extend(hidden);
     }
 
     fn request<'a>(&'a self, request: &Anonymization<'a>) -> Anonymization<'a> {

@@ -10,8 +10,8 @@ use crate::check::{Question, require_review};
 use crate::error::DatasetError;
 use crate::request::Request;
 use crate::schema::InputTables;
-use crate::source::discover_plain;
-use crate::{pipeline, residual};
+use crate::source::Sources;
+use crate::{fingerprint, pipeline, residual};
 
 /// What a run on all records of a dataset would decide.
 pub struct CheckedDataset {
@@ -29,7 +29,7 @@ pub struct CheckedDataset {
 /// An input cannot be read, the request's declarations do not fit it, or one number stands for
 /// several patients.
 pub fn check_dataset(request: &Request<'_>, job: &Job<'_>) -> Result<CheckedDataset, DatasetError> {
-    let mut sources = discover_plain(request.inputs)?;
+    let mut sources = list(request)?;
     let (schema, findings) = pipeline::checked_schema(request, &mut sources, None, job)?;
     require_review(request, &findings)?;
     let questions = findings.questions().to_vec();
@@ -45,11 +45,16 @@ pub fn index_dataset(
     schema: &Schema,
     job: &Job<'_>,
 ) -> Result<Index, DatasetError> {
-    let mut sources = discover_plain(request.inputs)?.files;
+    let mut sources = list(request)?.files;
     crate::source_dictionary::variables::follow_places(schema, &mut sources);
     let mut indexer =
         InputTables::of_run(request, &sources, job).index(schema, Some(request.plan))?;
     residual::collect(&sources, indexer.identifiers(), job)?;
     indexer.identifiers().pack();
     Ok(indexer.finish())
+}
+
+fn list(request: &Request<'_>) -> Result<Sources, DatasetError> {
+    let dictionary = request.study.extract().map(|given| given.schema().clone());
+    fingerprint::list(request.inputs, &dictionary.unwrap_or_default())
 }

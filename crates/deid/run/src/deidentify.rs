@@ -1,5 +1,5 @@
 //! Runs the [pipeline](crate::pipeline) in a temporary folder, and puts the release in place at
-//! once with its receipt and report.
+//! once with its receipt, its record and all files beside it.
 
 use std::path::Path;
 
@@ -9,6 +9,7 @@ use medveil_errors::Message;
 use crate::check::Question;
 use crate::error::DatasetError;
 use crate::identity::files::CrosswalkFile;
+use crate::output_folders::OutputFolders;
 use crate::request::{Released, Request, RunOutcome};
 use crate::stage::Stage;
 use crate::study_record::StudyRecord;
@@ -39,19 +40,18 @@ pub fn questions(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Question>, 
 }
 
 /// As [`deidentify`], with all results of the run. Before the release is put in place, `approve`
-/// gets them and the folder in which it lies, and can refuse it with a reason. The results then
-/// lack only the warnings that come from recording the delivery.
+/// gets them and its stage. It can add files to that, or refuse the release with a reason.
 ///
 /// # Errors
 /// As [`deidentify`], and [`DatasetError::Undelivered`].
-pub fn deidentify_and_approve(
+pub fn deidentify_and_approve<'a>(
     request: &Request<'_>,
-    out: &Path,
+    out: impl Into<OutputFolders<'a>>,
     overwrite: bool,
     job: &Job<'_>,
-    approve: &mut dyn FnMut(&RunOutcome, &Path) -> Result<(), Message>,
+    approve: &mut dyn FnMut(&RunOutcome, &mut Stage) -> Result<(), Message>,
 ) -> Result<RunOutcome, DatasetError> {
-    let run = request.study.day();
+    let (run, out) = (request.study.day(), out.into());
     if let Some(place) = request.plan.stale(run) {
         return Err(DatasetError::Stale { place, run: run.to_iso() });
     }
@@ -59,7 +59,7 @@ pub fn deidentify_and_approve(
         return Err(DatasetError::NoPopulation { model: model.to_owned() });
     }
     identity::check_plan(request)?;
-    let crosswalk = identity::files::prepare(request, out, overwrite)?;
+    let crosswalk = identity::files::prepare(request, out.release, overwrite)?;
     let mut record = StudyRecord::open(request)?;
     let outcome = release(request, (&mut record, crosswalk), (out, overwrite), job, approve);
     if let Some(record) = record.as_ref().filter(|_| outcome.is_err())
@@ -74,12 +74,12 @@ pub fn deidentify_and_approve(
 fn release(
     request: &Request<'_>,
     (record, crosswalk): (&mut Option<StudyRecord>, Option<CrosswalkFile<'_>>),
-    (out, overwrite): (&Path, bool),
+    (out, overwrite): (OutputFolders<'_>, bool),
     job: &Job<'_>,
-    approve: &mut dyn FnMut(&RunOutcome, &Path) -> Result<(), Message>,
+    approve: &mut dyn FnMut(&RunOutcome, &mut Stage) -> Result<(), Message>,
 ) -> Result<RunOutcome, DatasetError> {
     let sources = crate::prepare::for_run(request, job)?;
-    let stage = Stage::new(out, request.inputs, overwrite)?;
+    let mut stage = out.stage(request.inputs, overwrite)?;
     let mut outcome = match record {
         Some(record) => record.release(request, sources, &stage, job)?,
         None => crate::withhold::release_readable(request, sources, None, stage.path(), job)?,
@@ -90,6 +90,7 @@ fn release(
     if let Some(reason) = request.study.workload().and_then(|trial| trial.failure()) {
         return Err(DatasetError::Undelivered { reason });
     }
+    let out = out.settle(&mut stage, request.inputs, outcome.released.receipt.draft)?;
     let text = outcome.released.receipt.to_text();
     let report = outcome.document(request.study).leaving();
     for (name, content) in [
@@ -103,19 +104,21 @@ fn release(
             error,
         })?;
     }
-    if let Some(codes) = request.key.codes() {
-        // The codes are stored before the release appears. Otherwise nobody could trace the release
-        // back.
-        codes.save().map_err(DatasetError::CodeTable)?;
-    }
-    crosswalk.map(CrosswalkFile::save).transpose()?;
-    approve(&outcome, stage.path()).map_err(|reason| DatasetError::Undelivered { reason })?;
-    match record {
-        Some(record) => record.publish(request, stage, &mut outcome)?,
-        None => stage.publish()?,
-    }
+    crosswalk.map(|file| file.add_to(&mut stage)).transpose()?;
+    let recording = record.as_ref().map(|it| it.prepare(request, &mut stage, &mut outcome));
+    let recording = recording.transpose()?.flatten();
     if let Some(first) = outcome.released.report.files.first_mut() {
         first.warnings.extend(refusals::warnings(request));
+    }
+    if let Some(codes) = request.key.codes() {
+        // The codes are stored before the release leaves. Otherwise nobody could trace it back.
+        codes.save().map_err(DatasetError::CodeTable)?;
+    }
+
+    approve(&outcome, &mut stage).map_err(|reason| DatasetError::Undelivered { reason })?;
+    match recording {
+        Some(recording) => recording.publish(stage, &mut outcome)?,
+        None => stage.publish()?,
     }
     Ok(outcome)
 }

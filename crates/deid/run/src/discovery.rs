@@ -5,9 +5,11 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::input::List;
+use medveil_schema::Schema;
 use medveil_scratch::Content;
 
 use crate::intake::{self, Scope, comments};
+use crate::layouts::Layouts;
 use crate::skipped::{Part, Skipped};
 use crate::source::{Source, SourceError, read_error, single};
 
@@ -25,7 +27,16 @@ impl Discovery {
     /// # Errors
     /// An input is unreadable or has no data.
     pub fn new(inputs: &[PathBuf]) -> Result<Self, SourceError> {
-        Self::list(inputs, Scope::ByName)
+        Self::list(inputs, Scope::ByName, Layouts::default())
+    }
+
+    /// The same for data that will leave. Files are read as the dictionary states, and hidden rows
+    /// only if it says so.
+    ///
+    /// # Errors
+    /// Those of [`Discovery::new`].
+    pub fn as_stated(inputs: &[PathBuf], dictionary: &Schema) -> Result<Self, SourceError> {
+        Self::list(inputs, Scope::ByName, Layouts::new(dictionary))
     }
 
     /// Lists only the files that a dataset may consist of: those without a container.
@@ -33,7 +44,7 @@ impl Discovery {
     /// # Errors
     /// Those of [`Discovery::new`], and a workbook that is named itself.
     pub fn plain(inputs: &[PathBuf]) -> Result<Self, SourceError> {
-        Self::list(inputs, Scope::Registered)
+        Self::list(inputs, Scope::Registered, Layouts::default())
     }
 
     /// Counts the sources that `is_wanted` refuses as skipped.
@@ -66,8 +77,8 @@ impl Discovery {
         self.sources
     }
 
-    fn list(inputs: &[PathBuf], scope: Scope) -> Result<Self, SourceError> {
-        let found = intake::list(inputs, scope)?.strict()?;
+    fn list(inputs: &[PathBuf], scope: Scope, layouts: Layouts) -> Result<Self, SourceError> {
+        let found = intake::list_stated(inputs, scope, layouts)?.strict()?;
         let mut skipped = found.skipped_parts;
         skipped.retain(|part| !part.sheet_path().is_some_and(|sheet| inputs.contains(&sheet)));
         skipped.sort_by(|a, b| a.file.cmp(&b.file));

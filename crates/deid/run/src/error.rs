@@ -14,6 +14,7 @@ use medveil_report::Report;
 use medveil_schema::SchemaError;
 
 use crate::limits::{MAX_COLUMNS, MAX_TABLES};
+use crate::losses::OpenLosses;
 use crate::request::Request;
 use crate::source::SourceError;
 use crate::spool::SpoolError;
@@ -25,6 +26,9 @@ pub enum DatasetError {
     /// The inputs cannot be used.
     #[error(transparent)]
     Source(#[from] SourceError),
+    /// Files of the input cannot be read.
+    #[error(transparent)]
+    Lost(OpenLosses),
     /// The output folder cannot be used.
     #[error(transparent)]
     Stage(#[from] StageError),

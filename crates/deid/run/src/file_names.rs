@@ -116,7 +116,7 @@ fn is_variable(source: &Source, pseudonym: &str, study: &Study) -> bool {
 
 /// Whether a rule names the table, as in `table.column`. It would not match another name, and the
 /// receipt quotes it anyway.
-fn is_in_plan(file: &str, plan: &Plan) -> bool {
+pub(super) fn is_in_plan(file: &str, plan: &Plan) -> bool {
     let prefix = format!("{}.", table_name(file));
     let names_table =
         |rule: &Rule| matches!(&rule.matcher, Match::Column(name) if name.starts_with(&prefix));
@@ -127,15 +127,44 @@ fn is_document(source: &Source) -> bool {
     matches!(source.format, Format::Text | Format::Hl7 | Format::FhirJson)
 }
 
-/// The generic words of a name, followed by 64 bits of its keyed hash. These are written as
-/// consonants, so that they resemble neither a number nor a name.
+/// The generic words of a name, followed by its keyed letters.
 fn pseudonym(name: &str, otherwise: &str, key: &Prf) -> String {
     let words = tokens(name).into_iter().filter(|word| word.len() > 2 && is_generic(word));
     let words = words.take(4).collect::<Vec<_>>().join("_");
-    let tag = key.tag(&[name.as_bytes()]);
+    format!("{}-{}", if words.is_empty() { otherwise } else { &words }, keyed_letters(name, key))
+}
+
+/// 64 bits of a keyed hash, as consonants, so that they resemble neither a number nor a name.
+pub(super) fn keyed_letters(name: &str, key: &Prf) -> String {
     let letter = |byte: &u8| char::from(PSEUDONYM_LETTERS[usize::from(byte & 15)]);
-    let tag: String = tag[..16].iter().map(letter).collect();
-    format!("{}-{tag}", if words.is_empty() { otherwise } else { &words })
+    key.tag(&[name.as_bytes()])[..16].iter().map(letter).collect()
+}
+
+/// Those of a name's tokens that say what a table holds, and are hardly part of a person's name.
+pub(super) fn telling_words<'a>(tokens: &[&'a str]) -> Vec<&'a str> {
+    let others = tokens.iter().copied().filter(|it| !is_number(it) && !is_generic(it));
+    let names_person = resembles_person(&Vec::from_iter(others));
+    let is_harmless = |word: &str| {
+        if !word.is_ascii() {
+            return without_generic(word) != word;
+        }
+        let is_abbreviation =
+            word.bytes().all(|it| it.is_ascii_uppercase() && !b"AEIOUY".contains(&it));
+        word.len() > 3 && (is_abbreviation || !is_rare(word) && !is_western_name(word))
+    };
+
+    // A counter stays with its word, unless it may be the number of a person.
+    let mut counts = false;
+    let mut telling = tokens.to_vec();
+    telling.retain(|token| {
+        if is_number(token) {
+            return std::mem::take(&mut counts);
+        }
+        let stays = is_generic(token) || !names_person && is_harmless(token);
+        counts = stays && !is_listed(PERSONS, token);
+        stays
+    });
+    telling
 }
 
 pub(super) fn could_identify(name: &str, is_document: bool) -> bool {
@@ -162,7 +191,6 @@ pub fn is_generic_name(name: &str) -> bool {
 
 /// Whether a name has a number other than a year, a version or a counter of parts.
 fn has_identifying_number(name: &str, tokens: &[&str]) -> bool {
-    let is_year = |token: &str| token.len() == 4 && ("1990"..="2099").contains(&token);
     let numbers = tokens.iter().filter(|token| is_number(token)).count();
     let has_month = tokens.iter().any(|token| is_listed(MONTHS, token));
     let is_date = numbers > 1 && tokens.iter().any(|token| is_year(token));
@@ -205,7 +233,7 @@ fn resembles_person(words: &[&str]) -> bool {
 }
 
 /// Splits a name into runs of digits, of ideographs and of other letters, and at `camelCase`.
-fn tokens(name: &str) -> Vec<&str> {
+pub(super) fn tokens(name: &str) -> Vec<&str> {
     let class = |c: char| (c.is_numeric(), is_eastern(c));
     let mut tokens = Vec::new();
     for word in name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()) {
@@ -223,8 +251,12 @@ fn tokens(name: &str) -> Vec<&str> {
     tokens
 }
 
-fn is_number(token: &str) -> bool {
+pub(super) fn is_number(token: &str) -> bool {
     token.starts_with(char::is_numeric)
+}
+
+pub(super) fn is_year(token: &str) -> bool {
+    token.len() == 4 && ("1990"..="2099").contains(&token)
 }
 
 /// Whether a word says what a file holds, and is nobody's name.
@@ -248,7 +280,7 @@ fn is_rare(word: &str) -> bool {
     word.len() > 3 && !COMMON.contains(word.to_lowercase().as_str()) && !is_header_word(word)
 }
 
-fn is_listed(list: &str, word: &str) -> bool {
+pub(super) fn is_listed(list: &str, word: &str) -> bool {
     list.split(' ').any(|listed| listed.eq_ignore_ascii_case(word))
 }
 
@@ -256,8 +288,8 @@ fn is_listed(list: &str, word: &str) -> bool {
 const PERSONS: &str = "p pt pat pid patient person participant s sub subj subject case id mrn 患者 \
     病人 病例";
 
-const MONTHS: &str = "jan feb apr may jun jul aug sep sept oct nov dec january february march \
-    april june july august september october november december 月";
+pub(super) const MONTHS: &str = "jan feb apr may jun jul aug sep sept oct nov dec january \
+    february march april june july august september october november december 月";
 
 const GENERIC: &str = "ack admission adt allergies allergy archive batch bulk bundle care case \
     claim clinic clinical code cohort concept condition consult cost csv dat data death \

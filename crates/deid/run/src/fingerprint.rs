@@ -14,9 +14,11 @@ use medveil_table::Written;
 use serde::Serialize;
 
 use crate::error::DatasetError;
+use crate::intake::{self, Scope};
+use crate::layouts::Layouts;
 use crate::scan::scan_sources;
 use crate::schema::InputTables;
-use crate::source::discover_plain;
+use crate::source::Sources;
 
 /// The fingerprint of a dataset.
 #[derive(Clone, Debug)]
@@ -28,6 +30,8 @@ pub struct Fingerprint {
     pub records: u64,
     /// The files, in the order of their names.
     pub files: Vec<FilePrint>,
+    /// The dictionary by whose layouts they were read.
+    dictionary: Schema,
 }
 
 /// One file of a dataset.
@@ -76,7 +80,7 @@ impl Fingerprint {
         patient: Option<&str>,
         job: &Job<'_>,
     ) -> Result<String, DatasetError> {
-        let sources = discover_plain(inputs)?.files;
+        let sources = list(inputs, &self.dictionary)?.files;
         let tables = InputTables::new(&sources, |source| source.job(job));
         let mut columns = self.files.iter().flat_map(|file| &file.columns);
         let patient = patient.filter(|patient| columns.any(|(name, _)| same_header(name, patient)));
@@ -124,12 +128,13 @@ fn common_dates(table: &Table, name: &str, index: &Index) -> Vec<String> {
 /// An input that cannot be read, with the place of the fault.
 pub fn fingerprint(
     inputs: &[PathBuf],
+    dictionary: &Schema,
     study: &Study,
     job: &Job<'_>,
 ) -> Result<Fingerprint, DatasetError> {
     // Registered data is copied and opened record by record in its own file, so it must not be
     // packed.
-    let sources = discover_plain(inputs)?.files;
+    let sources = list(inputs, dictionary)?.files;
     let scanned = scan_sources(&sources, Options::default(), job)?;
     let mut files = Vec::with_capacity(scanned.len());
     for (source, scanned) in sources.iter().zip(scanned) {
@@ -144,7 +149,12 @@ pub fn fingerprint(
     }
     let root = files_root(study.suite(), files.iter().map(|file| (file.path.as_str(), &file.side)));
     let records = files.iter().map(|file| file.side.records).sum();
-    Ok(Fingerprint { root, records, files })
+    Ok(Fingerprint { root, records, files, dictionary: dictionary.clone() })
+}
+
+/// The files of a dataset's copy, in which each table with a stated layout is converted.
+pub(super) fn list(inputs: &[PathBuf], dictionary: &Schema) -> Result<Sources, DatasetError> {
+    Ok(intake::list_stated(inputs, Scope::Registered, Layouts::of_copy(dictionary))?.strict()?)
 }
 
 #[cfg(test)]
@@ -189,7 +199,7 @@ mod tests {
         let inputs = [raw];
         for suite in [Suite::International, Suite::National] {
             let study = Study::new(&key, "visits", suite, None);
-            let found = fingerprint(&inputs, &study, &job).unwrap();
+            let found = fingerprint(&inputs, &Schema::default(), &study, &job).unwrap();
             let request = Request {
                 inputs: &inputs,
                 plan: &plan,

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use medveil_deid_core::error::{TableError, Trouble};
+use medveil_scratch::Content;
 
 use crate::error::DatasetError;
 use crate::source::{Source, names};
@@ -56,7 +57,8 @@ impl InputVersions {
 impl Version {
     fn of(file: &Path) -> Option<Version> {
         let metadata = file.metadata().ok().filter(std::fs::Metadata::is_file)?;
-        Some(Version { size: metadata.len(), modified: metadata.modified().ok() })
+        let size = Content::open(file).and_then(|content| content.size()).ok()?;
+        Some(Version { size, modified: metadata.modified().ok() })
     }
 }
 

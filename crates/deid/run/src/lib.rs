@@ -18,7 +18,7 @@
 //! - `listing.rs` collects the entries of the files for report and receipt.
 //! - `anonymize.rs` generalises one table without a plan.
 //! - `intake` and `packing.rs` find and unpack the inputs, `prepare.rs` and `file_names.rs` name
-//!   them, and `withhold.rs` leaves out unreadable ones. `stage.rs` puts a release in place at
+//!   them, and `losses` stops at unreadable ones. `stage.rs` puts a release in place at
 //!   once, and `own_files.rs` decides what it may replace.
 //! - `discovery.rs` lists inputs for other commands, with all that was skipped (`skipped.rs`).
 //! - `study_record` remembers a study's choices and deliveries, so that its releases join.
@@ -36,8 +36,10 @@ mod check_titles;
 mod cleaned_texts;
 mod cluster;
 mod columns;
+mod commit;
 mod compare;
 mod consequences;
+pub mod copies;
 mod deidentify;
 mod dictionary;
 mod discovery;
@@ -53,15 +55,19 @@ mod input_versions;
 mod intake;
 pub mod key_file;
 mod kinds;
+mod layouts;
 mod limits;
 mod linked;
 mod listing;
+mod losses;
 mod meaning;
 mod measurement;
 mod needs;
 mod note_files;
+mod note_names;
 mod notes;
 mod omitted;
+mod output_folders;
 mod own_files;
 mod packing;
 mod pipeline;
@@ -84,6 +90,7 @@ mod secret_files;
 mod setup;
 pub mod sheet;
 mod shifts;
+mod side_file;
 mod skipped;
 mod skipped_rows;
 mod source;
@@ -124,10 +131,17 @@ pub use intake::declared::{
 pub use intake::full_text::{Unsearched, read_full_text};
 pub use intake::known::open_known_list;
 pub use intake::parts::names::table_of_part;
+pub use layouts::hidden::Hidden;
+pub use layouts::names::name_all_tables;
+pub use layouts::{LayoutEditor, LayoutPlace};
 pub use linked::compare_patients;
+pub use losses::search::{ScannedInputs, find_losses, lost_images};
+pub use losses::{Loss, OpenLosses, accept_losses, require_accepted};
 pub use needs::files::format_name as name_in_needs;
 pub use note_files::NOTE_FILES;
-pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
+pub use note_names::{input_name, note_names};
+pub use notes::of_format as notes_on_format;
+pub use output_folders::OutputFolders;
 pub use packing::UnpackError;
 pub use refusals::read_withdrawals;
 pub use registered::{import_delivery, note_registration};
@@ -136,15 +150,14 @@ pub use request::{Figures, Released, Request, RunOutcome, Settled};
 pub use review::describe_join;
 pub use scan::{ExtractScan, Scanned, scan_extract};
 pub use setup::{Run, RunOptions, SetupError};
+pub use side_file::SideFile;
 pub use skipped::{Part, Skipped};
 pub use source::released as released_source;
-pub use source::{
-    Hidden, Source, SourceError, Sources, discover_plain, is_data, is_named_as_image,
-};
+pub use source::{Source, SourceError, Sources, discover_plain, is_data, is_named_as_image};
+pub use source_dictionary::MergedDictionary;
 pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
 pub use stage::{Stage, StageError};
 pub use studies::layout::group_images_by_patient;
 pub use study_record::{Delivery, StudyHistory, deliver_trial, trial_delivery};
 pub use terms::file_keys;
 pub use verify::{Check, Rerun, Verification, verify};
-pub use withhold::ScannedInputs;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use medveil_deid_core::assess::{
-    Accuracy, Analysis, Grade, Knowledge, Measurement, PatientCount, Unconfirmed, convention,
-    required_class,
+    Accuracy, Analysis, Grade, Knowledge, Measurement, PatientCount, convention, required_class,
 };
+use medveil_deid_core::confirmation::Unconfirmed;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::model::{Model, ModelKind};
 use medveil_deid_core::plan::Plan;
@@ -26,7 +26,7 @@ pub(super) fn of_tables(
 ) -> Measurement {
     let mut measurement = linker.measure();
     if let Some(extract) = request.study.extract() {
-        measurement.unconfirmed = unconfirmed(&extract.selection().listed_part(extract.schema()));
+        measurement.unconfirmed = Unconfirmed::new(request.plan, extract.schema());
     }
     let states_knowledge = request.plan.privacy.as_ref().is_some_and(|all| all.knows.is_some());
     if states_knowledge {
@@ -48,15 +48,6 @@ pub(super) fn omit_survival_without_outcome(measurement: &mut Measurement, model
     if dates < 2 && !columns.any(|column| column.roles.contains(&Role::Death)) {
         measurement.usefulness.retain(|figure| figure.analysis != Analysis::Survival);
     }
-}
-
-fn unconfirmed(dictionary: &Schema) -> Unconfirmed {
-    let tables = dictionary.tables().iter().filter(|table| table.confirmed_by.is_none()).count();
-    let mut all = Unconfirmed { tables, ..Unconfirmed::default() };
-    for (table, column) in dictionary.unconfirmed() {
-        all.columns.entry(table.file.clone()).or_default().insert(column.name.clone());
-    }
-    all
 }
 
 /// Notes that the measure covers the files of FHIR, HL7 v2, CDA and DICOM.

@@ -5,7 +5,7 @@
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::{Match, Unmatched};
+use medveil_deid_core::plan::Unmatched;
 use medveil_report::Warning;
 use medveil_schema::Table;
 use medveil_table::LocalRecoding;
@@ -39,7 +39,7 @@ impl RevealingNotes {
         if !plan.recodes_all_visits() {
             return None;
         }
-        let rule = plan.rules.iter().find(|rule| rule.matcher == Match::Kind(Kind::FreeText));
+        let rule = plan.rule_for_kind(Kind::FreeText);
         let releases_text = rule.map_or(plan.head.unmatched == Unmatched::Keep, |rule| {
             rule.action.is_heuristic() || rule.action.method().change == Change::Kept
         });

@@ -8,8 +8,6 @@ use medveil_errors::Coded;
 use medveil_table::{Fate, SharedFacts, TableOutcome};
 use medveil_words::{Text, Words, words};
 
-use crate::source::Hidden;
-
 /// The notes on one table, each a sentence.
 pub(super) fn of_table(
     file: &str,
@@ -88,32 +86,6 @@ pub fn of_format(format: &str) -> Vec<Words> {
         zh: format!("{}：{count}", text.zh),
     };
     around.remarks().map(remark).collect()
-}
-
-/// The parts of a workbook that are hidden from people who open it.
-pub fn of_hidden(hidden: &Hidden) -> Vec<Words> {
-    let list = |names: &[String]| {
-        let names = names.iter().map(|name| name.escape_debug().to_string());
-        names.collect::<Vec<_>>().join(", ")
-    };
-    let mut notes = Vec::new();
-    if !hidden.columns.is_empty() {
-        let columns = list(&hidden.columns);
-        notes.push(Words {
-            en: format!(
-                "columns that are hidden in the workbook, and read like the others: {columns}"
-            ),
-            zh: format!("工作簿中隐藏的列（与其他列同样读取）：{columns}"),
-        });
-    }
-    if !hidden.sheets.is_empty() {
-        let sheets = list(&hidden.sheets);
-        notes.push(Words {
-            en: format!("sheets that are hidden in the workbook, and not read: {sheets}"),
-            zh: format!("工作簿中隐藏的工作表（未读取）：{sheets}"),
-        });
-    }
-    notes
 }
 
 fn advice_on(refusal: Refusal) -> Text {

@@ -1,6 +1,6 @@
 //! The sources of a run, with the formats and names under which they are released.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use medveil_deid_core::csv::dialect::Dialect;
@@ -14,9 +14,11 @@ use crate::error::DatasetError;
 use crate::formats::{Format, documents, sheets, text_names};
 use crate::identity::notes;
 use crate::intake::Scope;
+use crate::layouts::{Layouts, names};
 use crate::receipt_path::is_inside;
 use crate::request::Request;
 use crate::source::{Sources, read_error};
+use crate::study_record::StudyRecord;
 use crate::verify::described;
 use crate::{file_names, intake};
 
@@ -33,9 +35,13 @@ pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, D
         text_names::rename(&mut sources, plan, study)?;
         return Ok(sources);
     }
-    let mut sources = list(inputs, job.hints.delimiter, false)?;
+    let (recorded, delivered) =
+        StudyRecord::open(request)?.map(|record| record.inputs()).unwrap_or_default();
+    let layouts = Layouts::of_study(study).recalling(recorded, study);
+    let mut sources = list(inputs, layouts, job.hints.delimiter, false)?;
     text_names::rename(&mut sources, plan, study)?;
     file_names::rename(&mut sources, plan, study, &|_| false)?;
+    names::apply(&mut sources, plan, &delivered)?;
     sources.files.iter_mut().for_each(|source| sheets::keep_types(source, job));
     documents::rename(&mut sources)?;
     sources.files.iter_mut().for_each(|source| source.binds_as_registered = study.is_registered());
@@ -58,7 +64,7 @@ pub(super) fn for_receipt(
     // A stated delimiter is that of every table that is named as a text.
     let mut texts = receipt.files.iter().filter(|file| file.path.to_lowercase().contains(".txt"));
     let delimiter = texts.find_map(|file| Some(Dialect::of_source(&file.format)?.delimiter));
-    let mut sources = list(inputs, delimiter, as_stored)?;
+    let mut sources = list(inputs, Layouts::of_receipt(receipt, study), delimiter, as_stored)?;
     if let ([source], [file]) = (&mut sources.files[..], &receipt.files[..])
         && (source.parquet.is_some() || source.is_joined)
         && is_inside(&file.path)
@@ -68,6 +74,7 @@ pub(super) fn for_receipt(
     }
     text_names::rename(&mut sources, plan, study)?;
     file_names::rename(&mut sources, plan, study, &|name| files.contains_key(name))?;
+    names::apply(&mut sources, plan, &BTreeSet::new())?;
     documents::rename(&mut sources)?;
     for source in &mut sources.files {
         let Some(file) = files.get(source.name.as_str()) else { continue };
@@ -101,10 +108,11 @@ pub(super) fn read_as_stored(receipt: &Receipt, study: &Study) -> Option<bool> {
 /// Finds the data of `inputs`, and repairs its tables unless they are read as stored.
 pub(super) fn list(
     inputs: &[PathBuf],
+    layouts: Layouts,
     delimiter: Option<u8>,
     as_stored: bool,
 ) -> Result<Sources, DatasetError> {
-    let mut sources = intake::list_as(inputs, Scope::ByContent, as_stored)?;
+    let mut sources = intake::list_as(inputs, Scope::ByContent, as_stored, layouts)?;
     if !as_stored {
         intake::follow_delimiter(&mut sources, delimiter)?;
         intake::correct_reading(&mut sources)?;

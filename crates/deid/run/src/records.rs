@@ -115,6 +115,8 @@ pub(super) struct SourceChanges {
     pub(super) warnings: Vec<Warning>,
     /// Notes for the steward, which are not published.
     pub(super) notes: Vec<Words>,
+    /// Its files that cannot be read, if it has several.
+    pub(super) losses: Vec<crate::losses::Loss>,
 }
 
 impl SourceChanges {

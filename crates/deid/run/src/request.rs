@@ -17,6 +17,7 @@ use medveil_report::{Document, Report};
 use medveil_words::Words;
 
 use crate::formats::Format;
+use crate::losses::Loss;
 
 /// The input of a run.
 pub struct Request<'a> {
@@ -85,9 +86,11 @@ pub struct Released {
     pub report: Report,
     /// The exact figures that the receipt gives in steps. They are for the steward as well.
     pub figures: Figures,
-    /// Files of the inputs that are not released: those without data, and those that were withheld
-    /// as unreadable. [`notes`](Released::notes) has the reason for each of the latter.
+    /// Files of the inputs that are not released: those without data, and the accepted
+    /// losses. [`notes`](Released::notes) has the reason for each of the latter.
     pub skipped: Vec<String>,
+    /// The files that cannot be read, and whose loss a person has accepted.
+    pub losses: Vec<Loss>,
     /// Notes on each table for the steward, by file.
     pub notes: Vec<(String, Vec<Words>)>,
     /// The numbers of the dropped records by file, if the files are parts of larger ones.

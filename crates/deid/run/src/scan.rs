@@ -14,11 +14,12 @@ use serde::Serialize;
 use crate::check::TableSamples;
 use crate::error::DatasetError;
 use crate::formats::{Format, FormatError};
+use crate::layouts::hidden::Hidden;
+use crate::losses::search::{ScannedInputs, scan_readable};
 use crate::schema::InputTables;
-use crate::source::{Hidden, Source};
+use crate::source::Source;
 use crate::source_dictionary::FittedDictionary;
 use crate::source_dictionary::variables::{VariableSearch, with_places};
-use crate::withhold::{ScannedInputs, scan_readable};
 
 /// The findings in one file.
 #[derive(Debug, Serialize)]
@@ -72,7 +73,7 @@ pub fn scan_extract(
     options: detect::Options,
     job: &Job<'_>,
 ) -> Result<ExtractScan, DatasetError> {
-    let (mut files, mut inputs) = scan_readable(inputs, options, job)?;
+    let (mut files, mut inputs) = scan_readable(inputs, declared, options, job)?;
     files.iter_mut().for_each(use_fhir_model);
     let tables = InputTables::new(&inputs.sources, |source| source.job(job));
     let mut samples = TableSamples::default();
@@ -81,15 +82,11 @@ pub fn scan_extract(
             samples.add(file, profile);
         }
     })?;
-    let search = VariableSearch {
-        purpose: Purpose::Scan,
-        plan: None,
-        given: declared.tables(),
-        remembered: &[],
-    };
+    let given = &declared.described_tables();
+    let search = VariableSearch { purpose: Purpose::Scan, plan: None, given, remembered: &[] };
     search.run(&mut inputs.sources, &|source| source.job(job), &mut inference, &mut samples)?;
     let tables = InputTables::new(&inputs.sources, |source| source.job(job));
-    let fitted = FittedDictionary::new(None, (declared.tables(), &[]), &inputs.sources, &samples);
+    let fitted = FittedDictionary::new(None, (given, &[]), &inputs.sources, &samples);
     let schema = tables.decide(inference, &fitted.declarations(false), None)?.with_proposed_roles();
     let schema = with_places(&schema, &inputs.sources);
     for file in &mut files {

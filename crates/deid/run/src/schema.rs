@@ -182,6 +182,14 @@ impl<'a> InputTables<'a> {
             }
         }
         self.fill_index(&mut indexer, schema, plan)?;
+
+        // Other files may name the patients of hidden rows.
+        for (source, job) in self.tables.iter().filter(|_| plan.is_some()) {
+            if let Some((whole, table)) = source.with_hidden_rows().zip(schema.table(&source.name))
+            {
+                index_identifiers(&mut indexer, plan, &[(table, &whole, job)])?;
+            }
+        }
         Ok(indexer)
     }
 
@@ -258,7 +266,7 @@ fn index_identifiers(
 /// Whether the plan releases each column unchanged.
 fn kept_columns(table: &Table, plan: Option<&Plan>) -> Vec<bool> {
     let Some(plan) = plan else { return vec![true; table.columns.len()] };
-    let rules = table.columns.iter().map(|it| plan.rule_in_table(&table.file, &it.name, it.kind));
+    let rules = table.columns.iter().map(|it| plan.rule_for_entry(table, it));
     let kept = rules.map(|rule| match rule {
         Some(rule) => plan.rules[rule].action.method().change == Change::Kept,
         None => plan.head.unmatched == Unmatched::Keep,

@@ -38,6 +38,8 @@ pub struct RunOptions {
     pub patients: Option<PathBuf>,
     /// The file for the table of patients' identifiers and pseudonyms.
     pub crosswalk: Option<PathBuf>,
+    /// Whether the study collects that table in memory, although it has no file.
+    pub lists_pseudonyms: bool,
     /// The study's identifier. The default is the plan's name.
     pub study: Option<String>,
     /// The column that identifies the patient, overriding the plan's.
@@ -163,11 +165,12 @@ impl Run {
             is_kept: options.register.is_some(),
             register: Arc::new(options.register.unwrap_or_default().into()),
         };
+        let has_crosswalk = options.crosswalk.is_some() || options.lists_pseudonyms;
         let study = Study::new(&key, id, plan.head.suite, options.seed)
             .in_year_of(unix_seconds)
             .registered(options.key.as_ref().is_some_and(|key| registered::is_noted(key, id)))
             .with_extract(declared.requiring_review(options.require_reviewed))
-            .with_crosswalk(options.crosswalk.map(Crosswalk::new))
+            .with_crosswalk(has_crosswalk.then(|| Crosswalk::new(options.crosswalk)))
             .with_record_place(place)
             .with_delivery_terms(terms)
             .with_recipient(options.recipient)

@@ -27,6 +27,8 @@ pub enum Part {
     /// A sheet without a table, or another one than the user has named.
     Sheet(String),
     HiddenSheet(String),
+    /// So many rows that a filter or a person has hidden.
+    HiddenRows(u64),
     /// The comments and text boxes of a workbook.
     Comments,
     /// A row above the header.
@@ -101,6 +103,9 @@ impl Skipped {
             Part::Sheet(_) => phrase!("skipped the sheet `{sheet}`", "已跳过工作表 `{sheet}`"),
             Part::HiddenSheet(_) => {
                 phrase!("skipped the hidden sheet `{sheet}`", "已跳过隐藏的工作表 `{sheet}`")
+            }
+            Part::HiddenRows(rows) => {
+                phrase!("skipped hidden rows: {rows}", "已跳过隐藏的行：{rows}")
             }
             Part::Comments => phrase!("skipped comments or text boxes", "已跳过批注或文本框"),
             Part::Title(row) => {

@@ -11,8 +11,9 @@ use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::job::Job;
 use medveil_dicom::Image;
 use medveil_documents::Container;
-use medveil_errors::{Coded, Message};
+use medveil_errors::Coded;
 use medveil_platform::paths;
+use medveil_schema::StatedLayout;
 use medveil_schema::locator::Located;
 use medveil_schema::variables::Shape;
 use medveil_scratch::{Content, in_temporary_folder};
@@ -21,13 +22,14 @@ use medveil_table::{
     CachedCsv, ParquetDescription, ParquetPart, ParquetTable, StoredTable, TableFormat,
 };
 use medveil_words::Words;
-use serde::Serialize;
 
 use crate::error::DatasetError;
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, READABLE};
 use crate::intake;
 use crate::intake::Scope;
+use crate::layouts::hidden::Hidden;
+use crate::layouts::{Layouts, reading};
 use crate::packing::{Packing, UnpackError};
 use crate::skipped::Skipped;
 use crate::spool::{NamedHandles, SpoolFile};
@@ -51,8 +53,16 @@ pub struct Source {
     pub(super) images: Arc<[Image]>,
     /// The container in which it is released.
     pub(super) packing: Packing,
-    /// The parts of its workbook that people do not see.
+    /// The parts of its file that stay behind.
     pub hidden: Hidden,
+    /// The text of a sheet with its hidden rows, if `text` lacks any.
+    pub(super) all_rows: Option<SpoolFile>,
+    /// What a person has stated about the way it lies in its file.
+    pub layout: StatedLayout,
+    /// The name that the dictionary gives it. A running study may keep another.
+    pub(super) stated_name: Option<String>,
+    /// Whether the dictionary or the study has decided its name in the release.
+    pub(super) has_lasting_name: bool,
     /// Whether it is read as registered datasets require: Parquet with its
     /// stored types, each part as a table, and kinds from the first records alone.
     pub(super) as_stored: bool,
@@ -77,8 +87,10 @@ pub struct Source {
     pub(super) delimiter: u8,
     /// Whether the run repeats a legacy release that a cluster wrote in parts.
     pub(super) in_parts: bool,
-    /// Whether it was found in a folder or an archive, and so may be withheld.
+    /// Whether it was found in a folder or an archive, and so its loss may be accepted.
     pub(super) in_folder: bool,
+    /// Whether the plan releases none of its columns, as an attempt at the run has shown.
+    pub(super) releases_nothing: bool,
     /// Its name in the inputs, if it has another in the release.
     pub(super) origin: Option<String>,
     /// The encoding of `text`, if it is known.
@@ -133,22 +145,6 @@ pub(super) fn cache_heads(sources: &mut [Source], job: &Job<'_>) {
     }
 }
 
-/// The parts of a workbook that are hidden from people who open it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Hidden {
-    /// Hidden columns of this sheet, by their letters. They are read like the others.
-    pub columns: Vec<String>,
-    /// Hidden sheets, listed with the first table of the workbook. They are skipped.
-    pub sheets: Vec<String>,
-}
-
-impl Hidden {
-    /// Whether nothing is hidden.
-    pub fn is_empty(&self) -> bool {
-        self.columns.is_empty() && self.sheets.is_empty()
-    }
-}
-
 impl Source {
     /// A plain file.
     pub(super) fn new(path: PathBuf, name: String, format: Format, size: u64) -> Source {
@@ -161,6 +157,10 @@ impl Source {
             images: Arc::default(),
             packing: Packing::Plain,
             hidden: Hidden::default(),
+            all_rows: None,
+            layout: StatedLayout::default(),
+            stated_name: None,
+            has_lasting_name: false,
             as_stored: false,
             parquet: None,
             binds_as_registered: false,
@@ -175,6 +175,7 @@ impl Source {
             delimiter: b',',
             in_parts: false,
             in_folder: false,
+            releases_nothing: false,
             origin: None,
             encoding: None,
             is_converted: false,
@@ -259,6 +260,7 @@ impl Source {
     }
 
     pub(super) fn hints(&self, hints: Hints) -> Hints {
+        let hints = reading::hints(hints, &self.layout);
         let encoding = match self.encoding {
             Some(Encoding::Utf8) => self.encoding,
             detected => hints.encoding.or(detected),
@@ -270,7 +272,8 @@ impl Source {
             }
             _ if self.is_converted => {
                 let (delimiter, header, skip_rows) = (Some(self.delimiter), Some(true), Some(0));
-                Hints { encoding, delimiter, header, skip_rows, ..hints }
+                let header_rows = hints.header_rows.and(Some(1));
+                Hints { encoding, delimiter, header, header_rows, skip_rows, ..hints }
             }
             _ => Hints { encoding, ..hints },
         }
@@ -466,32 +469,35 @@ pub struct Sources {
     /// Images. They become one source when all of them are found.
     pub(super) images: Vec<Image>,
     pub(super) unpacked_images: NamedHandles,
-    /// Files in folders that cannot be read, by name.
-    pub(super) unreadable: Vec<(String, SourceError)>,
+    /// Files in folders that cannot be read.
+    pub(super) unreadable: Vec<UnreadableFile>,
+    /// The skipped files that have no content, by name.
+    pub(super) empty: Vec<String>,
     /// Why files were skipped although they may hold data, by name.
     pub(super) explanations: Vec<(String, Words)>,
     /// Names in archives that are listed in the wrong code page.
     pub(super) misread_names: intake::MisreadNames,
+    /// The statements by which the files are read, and those that have applied, by file.
+    pub(super) layouts: Arc<Layouts>,
+    pub(super) stated: BTreeMap<String, StatedLayout>,
+    /// The workbooks and sheets that were met, as the dictionary names them.
+    pub(super) sheets: Vec<String>,
+}
+
+/// A file of a folder that cannot even be listed as a source.
+#[derive(Debug)]
+pub(super) struct UnreadableFile {
+    pub(super) name: String,
+    /// Its size in bytes; 0 for a folder.
+    pub(super) size: u64,
+    pub(super) error: SourceError,
 }
 
 impl Sources {
     /// Fails with the first file that cannot be read.
     pub(super) fn strict(mut self) -> Result<Sources, SourceError> {
         let first = self.unreadable.drain(..).next();
-        first.map_or(Ok(self), |(_, error)| Err(error))
-    }
-
-    /// Takes the names of the unreadable files, each with the reason.
-    pub(super) fn take_unreadable(&mut self) -> Vec<(String, Message)> {
-        let reason = |(name, error): (String, SourceError)| {
-            let after_path = |text: &str| {
-                let split = |colon| text.split_once(&format!("{name}{colon}"));
-                split(": ").or_else(|| split("：")).map_or(text, |(_, reason)| reason).to_owned()
-            };
-            let reason = error.to_message().map(after_path);
-            (name, reason)
-        };
-        self.unreadable.drain(..).map(reason).collect()
+        first.map_or(Ok(self), |file| Err(file.error))
     }
 
     /// Leaves out the file at `path`, which the inputs call `name`.
@@ -613,7 +619,7 @@ fn is_cda(path: &Path) -> bool {
     let is_document = |head: Vec<u8>| Container::detect("", &head) == Some(Container::Cda);
     ends_in(path, &["xml"])
         && path.is_file()
-        && File::open(path).and_then(intake::head).is_ok_and(is_document)
+        && Content::open(path).and_then(intake::head).is_ok_and(is_document)
 }
 
 /// Opens the files of a table in parts, in order.

@@ -1,6 +1,5 @@
-//! Writes a folder that appears as a whole or not at all.
+//! Writes a folder that appears as a whole or not at all, together with the files beside it.
 
-use std::ffi::OsString;
 use std::fs::File;
 use std::io;
 use std::num::NonZeroUsize;
@@ -9,10 +8,11 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::pipeline;
 use medveil_errors::{Coded, message, phrase};
 use medveil_platform::{paths, private, sharing};
-use serde::{Deserialize, Serialize};
 
+use crate::commit::{self, Kind, Move, sync_folder};
 use crate::own_files;
-use crate::temporary::{self, PrivateFolder, uninterrupted};
+use crate::side_file::SideFile;
+use crate::temporary::{self, PrivateFolder};
 
 /// A folder that is written beside its destination. If it is dropped before [`Stage::publish`],
 /// nothing is left.
@@ -21,15 +21,7 @@ pub struct Stage {
     folder: PrivateFolder,
     destination: PathBuf,
     overwrite: bool,
-}
-
-/// The folders of a stage that is published in two steps. They outlive a killed run.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct Placement {
-    ready: OsString,
-    /// Where the release that it replaces is put aside.
-    old: OsString,
-    destination: OsString,
+    side_files: Vec<SideFile>,
 }
 
 /// The reasons why a release cannot be written.
@@ -80,6 +72,13 @@ pub enum StageError {
         output: String,
         input: String,
     },
+    /// A side file would be written into the output folder, or over another one.
+    #[error("{path}: this file needs a path of its own, outside the output folder")]
+    #[coded("output.overlap", "{path}：此文件须使用单独的路径，且位于输出文件夹之外")]
+    Taken {
+        /// The side file.
+        path: String,
+    },
     /// Writing failed.
     #[error("{path}: cannot write: {error}")]
     #[coded(error, "{path}：无法写入：{error}")]
@@ -107,13 +106,15 @@ impl Stage {
         if destination.is_file() {
             return Err(StageError::NotAFolder { path: shown() });
         }
+        let absolute = std::path::absolute(destination).map_err(write_error)?;
+        let parent = absolute.parent().unwrap_or(Path::new("/")).to_owned();
+        // A killed run may have put the destination aside.
+        temporary::remove_stale(&parent);
         if !overwrite
             && std::fs::read_dir(destination).is_ok_and(|mut entries| entries.next().is_some())
         {
             return Err(StageError::Exists { path: shown() });
         }
-        let absolute = std::path::absolute(destination).map_err(write_error)?;
-        let parent = absolute.parent().unwrap_or(Path::new("/")).to_owned();
         std::fs::create_dir_all(&parent).map_err(write_error)?;
         let parent = resolved(&parent);
         let output = parent.join(absolute.file_name().unwrap_or_default());
@@ -128,12 +129,22 @@ impl Stage {
             check_replaceable(&output).map_err(write_error)?;
         }
         let folder = PrivateFolder::new_in(&parent).map_err(write_error)?;
-        Ok(Stage { folder, destination: output, overwrite })
+        Ok(Stage { folder, destination: output, overwrite, side_files: Vec::new() })
     }
 
     /// The folder to write into.
     pub fn path(&self) -> &Path {
         self.folder.path()
+    }
+
+    /// Adds a file that appears together with the folder, and outside of it.
+    pub fn add(&mut self, file: SideFile) -> Result<(), StageError> {
+        let others = self.side_files.iter().map(SideFile::destination);
+        if others.chain([self.destination()]).any(|other| file.destination().starts_with(other)) {
+            return Err(StageError::Taken { path: paths::display(file.destination()) });
+        }
+        self.side_files.push(file);
+        Ok(())
     }
 
     /// Puts everything in place at once. A later run may overwrite it.
@@ -144,16 +155,26 @@ impl Stage {
 
     /// Like [`Stage::publish`], for an extract of raw data, which no later run may overwrite.
     pub fn publish_raw_data(self) -> Result<(), StageError> {
-        uninterrupted(|| self.move_into_place(self.path())).map_err(|error| self.write_error(error))
+        let replaces = self.overwrite && self.destination.exists();
+        if replaces {
+            // Files may have been added during the run.
+            check_replaceable(&self.destination).map_err(|error| self.write_error(error))?;
+        }
+        private::share_with_group(self.path()).map_err(|error| self.write_error(error))?;
+
+        let mut moves = SideFile::moves(&self.side_files)?;
+        moves.push(Move::new(&self.folder, self.path(), &self.destination, Kind::Folder, replaces));
+        commit::commit(&moves)
+    }
+
+    /// Chooses another destination in the same folder, which must pass the same checks.
+    pub(crate) fn redirect(&mut self, to: &Path, inputs: &[PathBuf]) -> Result<(), StageError> {
+        self.destination = Stage::new(to, inputs, self.overwrite)?.destination;
+        Ok(())
     }
 
     pub(crate) fn destination(&self) -> &Path {
         &self.destination
-    }
-
-    pub(crate) fn placement(&self) -> Placement {
-        let [ready, old] = [READY, OLD].map(|name| self.folder.sibling(name).into());
-        Placement { ready, old, destination: self.destination.clone().into() }
     }
 
     /// Completes the folder, and waits until it is on the disk.
@@ -162,68 +183,9 @@ impl Stage {
         synced.map_err(|error| self.write_error(error))
     }
 
-    /// Moves the folder to where only [`Placement::clean_up`] removes it.
-    pub(crate) fn make_ready(&self) -> Result<(), StageError> {
-        let rename = |()| sharing::rename(self.path(), &self.folder.sibling(READY));
-        self.synced(private::share_with_group(self.path()).and_then(rename))
-    }
-
-    pub(crate) fn publish_ready(&self) -> Result<(), StageError> {
-        self.synced(self.move_into_place(&self.folder.sibling(READY)))
-    }
-
-    fn synced(&self, renamed: io::Result<()>) -> Result<(), StageError> {
-        self.destination.parent().into_iter().for_each(sync_folder);
-        renamed.map_err(|error| self.write_error(error))
-    }
-
-    fn move_into_place(&self, staged: &Path) -> io::Result<()> {
-        let destination = &self.destination;
-        private::share_with_group(staged)?;
-        if !self.overwrite && destination.exists() {
-            std::fs::remove_dir(destination)?;
-        }
-        if !self.overwrite || !destination.exists() {
-            return sharing::rename(staged, destination);
-        }
-        // Files may have been added during the run.
-        check_replaceable(destination)?;
-        // The old folder is moved back if the new one cannot take its place.
-        let aside = self.folder.sibling(OLD);
-        sharing::rename(destination, &aside)?;
-        if let Err(error) = sharing::rename(staged, destination) {
-            let _ = sharing::rename(&aside, destination);
-            return Err(error);
-        }
-        std::fs::remove_dir_all(&aside)
-    }
-
     fn write_error(&self, error: io::Error) -> StageError {
         StageError::Write { path: paths::display(&self.destination), error }
     }
-}
-
-impl Placement {
-    /// Whether the release has not reached its destination.
-    pub(crate) fn is_waiting(&self) -> io::Result<bool> {
-        Path::new(&self.ready).try_exists()
-    }
-
-    /// Removes a release that is still waiting, or else the one that it has replaced.
-    pub(crate) fn clean_up(&self) -> io::Result<()> {
-        let [ready, old, destination] = [&self.ready, &self.old, &self.destination].map(Path::new);
-        if ready.exists() && old.exists() && !destination.exists() {
-            sharing::rename(old, destination)?;
-        }
-        // The paths come from a file, so no other folder may be removed by them.
-        let left = [old, ready].into_iter().filter(|path| temporary::is_sibling(path));
-        left.filter(|path| path.exists()).try_for_each(std::fs::remove_dir_all)
-    }
-}
-
-/// Waits until a folder's entries are on the disk, on the file systems that offer this.
-pub(crate) fn sync_folder(folder: &Path) {
-    let _ = File::open(folder).and_then(|folder| folder.sync_all());
 }
 
 /// Does the longest part of [`Stage::sync`] for a folder, if there is one, beside other work.
@@ -290,9 +252,6 @@ fn check_replaceable(folder: &Path) -> io::Result<()> {
     );
     Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, message))
 }
-
-const READY: &str = "ready";
-const OLD: &str = "old";
 
 /// The path without links. Windows cannot tell that on a share with an unreadable parent folder.
 fn resolved(path: &Path) -> PathBuf {

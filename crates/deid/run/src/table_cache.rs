@@ -38,7 +38,9 @@ impl TableCache {
             sources.iter_mut().filter(|it| it.format.table().is_some() && it.spread().is_none())
         {
             let is_in_place = source.text.is_none() && !source.is_joined;
-            if is_in_place && let Some((earlier, _)) = self.tables.get(&source.path) {
+            let earlier =
+                self.tables.get(&source.path).filter(|(it, _)| it.layout == source.layout);
+            if is_in_place && let Some((earlier, _)) = earlier {
                 source.cached.clone_from(&earlier.cached);
                 source.stored.clone_from(&earlier.stored);
                 continue;

@@ -13,6 +13,8 @@ use std::time::Duration;
 use medveil_platform::private::{self, TempFolder};
 use medveil_platform::sharing;
 
+use crate::commit;
+
 /// A temporary folder for patient data.
 #[derive(Debug)]
 pub struct PrivateFolder {
@@ -36,10 +38,21 @@ impl PrivateFolder {
     /// It cannot be made.
     pub fn new_in(parent: &Path) -> io::Result<Self> {
         remove_stale(parent);
+        // Until it is locked, another process may take it for abandoned.
+        for _ in 1..ATTEMPTS {
+            match Self::create_in(parent) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                created => return created,
+            }
+        }
+        Self::create_in(parent)
+    }
+
+    fn create_in(parent: &Path) -> io::Result<Self> {
         let mut open = open_folders();
-        let outer = TempFolder::new_in(parent, PREFIX, SUFFIX)?;
+        let outer = TempFolder::new_in(&std::path::absolute(parent)?, PREFIX, SUFFIX)?;
         // Another process must never find the lock file free, so it gets its name once locked.
-        let unnamed = outer.path().join("new-lock");
+        let unnamed = outer.path().join(NEW_LOCK);
         let lock = File::create(&unnamed)?;
         if lock.try_lock().is_ok() {
             fs::rename(&unnamed, outer.path().join(LOCK))?;
@@ -55,9 +68,9 @@ impl PrivateFolder {
         &self.path
     }
 
-    /// An unused path beside the folder, which no clean-up removes.
-    pub(crate) fn sibling(&self, extension: &str) -> PathBuf {
-        self.outer.with_extension(extension)
+    /// The folder around [`Self::path`], for the notes of a [`commit`].
+    pub(crate) fn outer(&self) -> &Path {
+        &self.outer
     }
 }
 
@@ -79,11 +92,6 @@ pub fn remove_all(exit: impl FnOnce()) {
     exit();
 }
 
-/// Whether a path is named as a [sibling](PrivateFolder::sibling) is.
-pub(crate) fn is_sibling(path: &Path) -> bool {
-    path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PREFIX))
-}
-
 /// Runs a step that must not be cut in half by [`remove_all`].
 pub(crate) fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
     let _open = open_folders();
@@ -98,22 +106,48 @@ fn open_folders() -> MutexGuard<'static, BTreeMap<PathBuf, File>> {
 
 /// The lock file goes last. If Windows keeps a file that is in use, a later run finds it stale.
 fn remove(outer: &Path, lock: Option<File>) -> io::Result<()> {
+    commit::settle(outer)?;
     sharing::remove_folder(&outer.join(FILES))?;
     drop(lock);
     sharing::remove_folder(outer)
 }
 
-/// Removes the folders that dead processes have left in `parent`.
+/// Removes the folders that dead processes have left in `parent`. If one was killed while it
+/// published its files, these are first made complete or taken back.
 pub fn remove_stale(parent: &Path) {
-    for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
-        let name = entry.file_name();
-        let name = name.to_string_lossy();
-        let is_ours =
-            name.starts_with(PREFIX) && name.ends_with(SUFFIX) || name.starts_with(OLD_PREFIX);
-        if is_ours && entry.file_type().is_ok_and(|kind| kind.is_dir()) && is_stale(&entry.path()) {
-            let _ = fs::remove_dir_all(entry.path());
+    for folder in folders_in(parent) {
+        if !is_stale(&folder) {
+            remove_unfinished(&folder);
+            continue;
+        }
+        // The folder may hold the only copy of a file that its commit has replaced.
+        let Ok(others) = commit::settle(&folder) else { continue };
+        let others = others.into_iter().filter(|other| is_private_folder(other) && is_stale(other));
+        for stale in others.chain([folder]) {
+            let _ = fs::remove_dir_all(stale);
         }
     }
+}
+
+/// Removes a folder whose process has got no further than creating it.
+fn remove_unfinished(folder: &Path) {
+    if !folder.join(LOCK).exists() && !folder.join(FILES).exists() {
+        let _ = fs::remove_file(folder.join(NEW_LOCK));
+        let _ = fs::remove_dir(folder);
+    }
+}
+
+/// The private folders of all processes in `parent`.
+pub(crate) fn folders_in(parent: &Path) -> impl Iterator<Item = PathBuf> {
+    let entries = fs::read_dir(parent).into_iter().flatten().flatten();
+    entries.map(|entry| entry.path()).filter(|path| is_private_folder(path))
+}
+
+fn is_private_folder(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let is_ours = name.starts_with(PREFIX) && name.ends_with(SUFFIX)
+        || OLD_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
+    is_ours && path.symlink_metadata().is_ok_and(|found| found.is_dir())
 }
 
 fn is_stale(folder: &Path) -> bool {
@@ -127,12 +161,15 @@ fn is_stale(folder: &Path) -> bool {
     }
 }
 
-const PREFIX: &str = ".medveil-";
+/// The beginning of the names of private folders.
+pub const PREFIX: &str = ".medveil-";
 const SUFFIX: &str = ".partial";
 const FILES: &str = "files";
 const LOCK: &str = "lock";
-/// Earlier versions unpacked raw images into folders of this name.
-const OLD_PREFIX: &str = "medveil-images-";
+const NEW_LOCK: &str = "new-lock";
+const ATTEMPTS: usize = 8;
+/// Earlier versions kept raw images and the desk's uploads in folders of these names.
+const OLD_PREFIXES: [&str; 2] = ["medveil-images-", "medveil-desk-"];
 /// Earlier versions and some file systems have no lock. No run takes this long.
 const UNLOCKED_LIFETIME: Duration = Duration::from_secs(7 * 24 * 3600);
 
@@ -156,17 +193,17 @@ mod tests {
     fn only_folders_of_dead_processes_are_removed() {
         let parent = tempfile::tempdir().unwrap();
         let running = PrivateFolder::new_in(parent.path()).unwrap();
-        let [dead, unlocked, foreign] =
-            [".medveil-a.partial", ".medveil-b.partial", "mine.partial"]
+        let [dead, unlocked, unfinished, foreign] =
+            [".medveil-a.partial", ".medveil-b.partial", ".medveil-c.partial", "mine.partial"]
                 .map(|name| parent.path().join(name));
-        for folder in [&dead, &unlocked, &foreign] {
-            fs::create_dir(folder).unwrap();
+        for folder in [&dead, &unlocked.join(FILES), &unfinished, &foreign] {
+            fs::create_dir_all(folder).unwrap();
         }
         for folder in [&dead, &foreign] {
             File::create(folder.join(LOCK)).unwrap();
         }
         PrivateFolder::new_in(parent.path()).unwrap();
-        assert!(!dead.exists());
+        assert!(!dead.exists() && !unfinished.exists());
         assert!(running.path().exists() && unlocked.exists() && foreign.exists());
     }
 }

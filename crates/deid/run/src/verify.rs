@@ -22,7 +22,7 @@ use crate::formats::{Format, folder_format, is_written_as};
 use crate::receipt_path::is_inside;
 use crate::request::{Request, Settled};
 use crate::source::{Source, names, parts, released};
-use crate::withhold::release_readable;
+use crate::withhold::repeat_readable;
 use crate::{cluster, prepare, study_record};
 
 /// One check with its result.
@@ -52,6 +52,8 @@ pub struct Verification {
     /// The engine that can repeat the run, if this program has another, which comes to another
     /// result. It is then unknown whether the release is what the plan makes of the raw data.
     pub repeated_by: Option<String>,
+    /// Whether the files are a draft. However intact, it must not be shared.
+    pub draft: bool,
     /// If the raw data give the same release: its risk, measured as that of a new one is.
     #[serde(skip)]
     pub conclusion: Option<Conclusion>,
@@ -118,7 +120,7 @@ pub fn verify(
     let folder =
         path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
 
-    let mut result = Verification::default();
+    let mut result = Verification { draft: receipt.is_draft(&plan), ..Verification::default() };
     let contradictions = receipt.contradictions();
     result.add(
         phrase!("the receipt agrees with itself", "回执自身一致"),
@@ -479,7 +481,7 @@ fn run_again(
     let sources =
         prepare::for_receipt(receipt, request.inputs, request.plan, request.study, as_stored, job)?;
     let again = crate::temporary::PrivateFolder::new().map_err(DatasetError::TemporaryFolder)?;
-    let outcome = match release_readable(request, sources, None, again.path(), job) {
+    let outcome = match repeat_readable(request, sources, again.path(), job) {
         Err(error @ DatasetError::Refused { .. }) => {
             result.add(
                 phrase!("the plan can be run on the raw data", "按方案可由原始数据生成发布包"),

@@ -1,31 +1,31 @@
-//! Withholds the unreadable files of a folder, so that they do not stop the others.
+//! Runs the pipeline without the files whose [loss](crate::losses) a person has accepted.
 //!
 //! A fault may show in the last record of a file, after its patients were counted. The run then
 //! starts again without the file. So a release is always that of the readable files alone, and
 //! repeating it gives the same result.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use medveil_deid_core::delivery::DeliveryTerms;
-use medveil_deid_core::detect::Options;
+use medveil_deid_core::error::Trouble;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::plan::{Invalid, Plan};
-use medveil_documents::DocumentError;
-use medveil_errors::{Coded, Message, phrase};
-use medveil_fhir::{FhirFileError, RecordFault};
-use medveil_hl7::{Fault, FileError};
+use medveil_errors::phrase;
 use medveil_report::Warning;
+use medveil_schema::Schema;
 use medveil_words::{Words, counted};
 
-use crate::error::{DatasetError, is_malformed};
+use crate::error::DatasetError;
 use crate::input_versions::InputVersions;
-use crate::request::{Request, RunOutcome};
-use crate::scan::{Scanned, scan_checked, scan_sources};
-use crate::source::{Source, Sources};
+use crate::losses::names::{NameSource, require_names};
+use crate::losses::{Loss, require_accepted, search};
+use crate::pipeline;
+use crate::request::{Released, Request, RunOutcome};
+use crate::source::Sources;
 use crate::study_record::StudyRecord;
-use crate::{pipeline, prepare};
 
-/// Runs the plan into the empty `folder`, without unreadable files if the plan allows that.
+/// Runs the plan into the empty `folder`.
+///
+/// # Errors
+/// Among others, a file cannot be read and its loss is not accepted, or would cause a leak.
 pub(super) fn release_readable(
     request: &Request<'_>,
     mut sources: Sources,
@@ -33,167 +33,129 @@ pub(super) fn release_readable(
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<RunOutcome, DatasetError> {
-    let may_withhold = allows_withholding(request.plan);
-    if !may_withhold {
-        sources = sources.strict()?;
+    // A registered version was examined when the node took it from its source.
+    if !request.settled.is_empty() {
+        return repeat_readable(request, sources, folder, job);
     }
-    let mut withheld = sources.take_unreadable();
-    let mut is_probed = false;
+
+    // The study's record stands in for a dictionary that is not given.
+    let given = request.study.extract().map(|it| it.schema().clone()).unwrap_or_default();
+    let dictionary = &match record.filter(|_| given.tables().is_empty()) {
+        Some(record) => given.with_tables(record.dictionary().to_vec()),
+        None => given,
+    };
+
+    let mut outcome = run(request, &mut sources, record, Some(dictionary), folder, job)?;
+    require_names(request, dictionary, &sources.files, &outcome.released)?;
+    describe(&mut outcome.released, sources, dictionary);
+    Ok(outcome)
+}
+
+/// Repeats a run whose losses were decided when it was made.
+pub(super) fn repeat_readable(
+    request: &Request<'_>,
+    mut sources: Sources,
+    folder: &Path,
+    job: &Job<'_>,
+) -> Result<RunOutcome, DatasetError> {
+    let mut outcome = run(request, &mut sources, None, None, folder, job)?;
+    describe(&mut outcome.released, sources, &Schema::default());
+    Ok(outcome)
+}
+
+/// Without a `dictionary`, every loss passes.
+fn run(
+    request: &Request<'_>,
+    sources: &mut Sources,
+    record: Option<&StudyRecord>,
+    dictionary: Option<&Schema>,
+    folder: &Path,
+    job: &Job<'_>,
+) -> Result<RunOutcome, DatasetError> {
+    let check = |losses: &[Loss]| dictionary.map_or(Ok(()), |it| check(request, losses, it));
+    let mut losses = search::take_listed(sources, dictionary.map_or(&[], Schema::tables));
     let versions = InputVersions::new(&sources.files);
+    let mut is_probed = false;
     let mut outcome = loop {
-        let attempt = pipeline::run(request, &mut sources, record, folder, job);
+        // One more pass finds all other losses. Otherwise each would cost a run, or a stop.
+        if !losses.is_empty() && !std::mem::replace(&mut is_probed, true) {
+            losses.extend(search::take_probed(request, sources, job)?);
+            versions.check()?;
+        }
+        check(&losses)?;
+        if let Some(Loss { file, cause, .. }) = losses.first().filter(|_| sources.files.is_empty())
+        {
+            return Err(DatasetError::Unusable { file: file.clone(), reason: cause.clone() });
+        }
+
+        let attempt = pipeline::run(request, sources, record, folder, job);
         // A file that is being written may also seem malformed.
         versions.check()?;
         let error = match attempt {
             Ok(outcome) => break outcome,
             Err(error) => error,
         };
-        let mut files = sources.files.iter().enumerate().filter(|_| may_withhold);
-        let Some((at, reason)) = files.find_map(|(at, file)| Some((at, fault(&error, file)?)))
-        else {
-            return Err(error);
-        };
-        withheld.push((sources.files.remove(at).input_name().to_owned(), reason));
-        if !std::mem::replace(&mut is_probed, true) {
-            // Without this pass, each further bad file would cost a whole run.
-            for source in std::mem::take(&mut sources.files) {
-                match probe(request, &source, folder, job)? {
-                    Some(reason) => withheld.push((source.input_name().to_owned(), reason)),
-                    None => sources.files.push(source),
-                }
-            }
-        }
-        if sources.files.is_empty() {
+        if let Some(loss) = search::take_faulty(sources, &error) {
+            losses.push(loss);
+        } else if !mark_unreleased(sources, &error) {
             return Err(error);
         }
         clear(folder)?;
     };
-    let released = &mut outcome.released;
-    if let Some(first) = released.report.files.first_mut().filter(|_| !withheld.is_empty()) {
-        first.warnings.push(warning(withheld.len()));
-    }
-    released.skipped.extend(withheld.iter().map(|(name, _)| name.clone()));
-    released.skipped.sort();
-    let reasons = withheld.into_iter().map(|(name, reason)| (name, note(&reason)));
-    let notes = reasons.chain(sources.explanations).map(|(name, words)| (name, vec![words]));
-    released.notes.extend(notes);
-    crate::file_names::note_origins(&sources.files, &mut released.notes);
+
+    // Damaged images do not interrupt the others, and so are known in full only now.
+    losses.append(&mut outcome.released.losses);
+    losses.sort_by(|a, b| a.file.cmp(&b.file));
+    losses.dedup_by(|a, b| a.file == b.file);
+    check(&losses)?;
+    outcome.released.losses = losses;
     Ok(outcome)
 }
 
-/// The files that a scan has read, and those that it has left out.
-#[derive(Debug)]
-pub struct ScannedInputs {
-    /// The files that were read.
-    pub sources: Vec<Source>,
-    /// The files that hold no data.
-    pub skipped: Vec<String>,
-    /// The files that cannot be read, or only in part, each with the reason.
-    pub unreadable: Vec<(String, Message)>,
+fn check(request: &Request<'_>, losses: &[Loss], dictionary: &Schema) -> Result<(), DatasetError> {
+    require_accepted(losses, dictionary)?;
+
+    // A rule that drops patients, for example those who objected, acts on all files. Without the
+    // one that marks them, their other records would be released.
+    let drops_records = request.plan.rules.iter().any(|rule| rule.action.drops_records());
+    let may_mark = |loss: &&Loss| !matches!(loss.names, NameSource::Image | NameSource::Note);
+    let Some(loss) = losses.iter().filter(|_| drops_records).find(may_mark) else { return Ok(()) };
+    let (file, cause) = (loss.file.replace(char::is_control, "?"), &loss.cause);
+    let reason = phrase!(
+        "{file} may mark patients whom the plan drops, so it must be repaired: {cause}",
+        "{file} 可能标记了方案要剔除的患者，必须修复：{cause}"
+    );
+    Err(DatasetError::refused_early(request, vec![reason]))
 }
 
-/// Scans the files that a run would release, and lists the others.
-///
-/// # Errors
-/// A fault of a file that is named itself, or the first fault if no file can be read.
-pub(super) fn scan_readable(
-    inputs: &[PathBuf],
-    options: Options,
-    job: &Job<'_>,
-) -> Result<(Vec<Scanned>, ScannedInputs), DatasetError> {
-    let mut found = prepare::list(inputs, job.hints.delimiter, false)?;
-    let (mut unreadable, mut first_error) = (found.take_unreadable(), None);
-    let (mut files, mut sources) = (Vec::new(), Vec::new());
-    for source in found.files {
-        match scan_checked(&source, options, job) {
-            Ok((scanned, damaged)) => {
-                let is_lost = scanned.columns.is_empty() && damaged.len() >= source.images.len();
-                if let Some((file, cause)) = damaged.first().filter(|_| is_lost) {
-                    let error =
-                        DatasetError::Unusable { file: file.clone(), reason: cause.clone() };
-                    // As in a run, a damaged image never stops the other inputs.
-                    if !source.in_folder && source.images.is_empty() {
-                        return Err(error);
-                    }
-                    first_error.get_or_insert(error);
-                } else {
-                    files.push(scanned);
-                    sources.push(source);
-                }
-                unreadable.extend(damaged);
-            }
-            Err(error) => {
-                let Some(reason) = fault(&error, &source) else { return Err(error) };
-                unreadable.push((source.name, reason));
-                first_error.get_or_insert(error);
-            }
-        }
+/// Notes the table of a folder of which the plan releases no column, if that is the `error`. The
+/// next attempt still reads it, for the names that it has.
+fn mark_unreleased(sources: &mut Sources, error: &DatasetError) -> bool {
+    let DatasetError::Table { file, error } = error else { return false };
+    let leaving = sources.files.iter().filter(|source| !source.releases_nothing).count();
+    if !matches!(error.trouble, Trouble::NothingReleased) || leaving < 2 {
+        return false;
     }
-    match first_error {
-        Some(error) if files.is_empty() => Err(error),
-        _ => Ok((files, ScannedInputs { sources, skipped: found.skipped, unreadable })),
+    let found = sources.files.iter_mut().find(|it| *file == it.path.to_string_lossy());
+    found.is_some_and(|it| it.in_folder && !std::mem::replace(&mut it.releases_nothing, true))
+}
+
+/// Tells the steward which files have stayed, and the recipient how many were lost.
+fn describe(released: &mut Released, sources: Sources, dictionary: &Schema) {
+    let count = released.losses.len();
+    if let Some(first) = released.report.files.first_mut().filter(|_| count > 0) {
+        first.warnings.push(warning(count));
     }
-}
-
-/// A rule that drops patients, for example those who objected, acts on all tables. Without the
-/// table that marks them, their other records would be released.
-fn allows_withholding(plan: &Plan) -> bool {
-    plan.head.invalid == Invalid::Redact
-        && plan.rules.iter().all(|rule| !rule.action.drops_records())
-}
-
-/// The reason why a file cannot be read, if there is one. A scan is cheaper than a run, but also
-/// rejects some records that a plan merely redacts.
-fn probe(
-    request: &Request<'_>,
-    source: &Source,
-    folder: &Path,
-    job: &Job<'_>,
-) -> Result<Option<Message>, DatasetError> {
-    let job = &Job { progress: &|_| (), ..*job };
-    let is_suspect = || {
-        let scanned = scan_sources(std::slice::from_ref(source), Options::default(), job);
-        scanned.is_err_and(|error| fault(&error, source).is_some())
-    };
-    if !source.in_folder || !is_suspect() {
-        return Ok(None);
+    for loss in &released.losses {
+        released.skipped.push(loss.file.clone());
+        released.notes.push((loss.file.clone(), vec![loss.note(dictionary).into()]));
     }
-    clear(folder)?;
-    let mut alone = Sources { files: vec![source.clone()], ..Sources::default() };
-    // One file cannot tell whom the study's withdrawals name.
-    let study = &request.study.clone().with_delivery_terms(DeliveryTerms::default());
-    let outcome =
-        pipeline::run(&Request { earlier: &[], study, ..*request }, &mut alone, None, folder, job);
-    Ok(outcome.err().and_then(|error| fault(&error, source)))
-}
-
-/// The reason, if `error` says that this file of a folder is malformed or has nothing to release.
-/// Faults of the plan, questions to the user and failures of the machine do not count.
-fn fault(error: &DatasetError, source: &Source) -> Option<Message> {
-    let (file, reason): (_, &dyn Coded) = match error {
-        DatasetError::Table { file, error } if is_malformed(&error.trouble) => (file, error),
-        DatasetError::File { file, error } if DocumentError::is_cause_of(error) => (file, error),
-        DatasetError::Fhir { file, error } => match error {
-            FhirFileError::Read(_) | FhirFileError::Write(_) | FhirFileError::Interrupted => {
-                return None;
-            }
-            FhirFileError::Record { error, .. }
-                if !matches!(error.reason, RecordFault::Malformed(_)) =>
-            {
-                return None;
-            }
-            _ => (file, error),
-        },
-        DatasetError::Hl7 { file, error } => match error {
-            FileError::Read(_) | FileError::Write(_) | FileError::Interrupted => return None,
-            FileError::Message { error, .. } if matches!(error.fault, Fault::Refused(_)) => {
-                return None;
-            }
-            _ => (file, error),
-        },
-        _ => return None,
-    };
-    (source.in_folder && *file == source.path.to_string_lossy()).then(|| reason.to_message())
+    let unreleased = sources.unlisted.iter().filter(|source| source.releases_nothing);
+    released.skipped.extend(unreleased.map(|source| source.input_name().to_owned()));
+    released.skipped.sort();
+    let explanations = sources.explanations.into_iter();
+    released.notes.extend(explanations.map(|(name, words)| (name, vec![words])));
+    crate::file_names::note_origins(&sources.files, &mut released.notes);
 }
 
 /// Removes what an abandoned attempt has written.
@@ -206,16 +168,12 @@ pub(super) fn clear(folder: &Path) -> Result<(), DatasetError> {
     cleared.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })
 }
 
-fn note(reason: &Message) -> Words {
-    phrase!("withheld: {}", "未发布：{}", reason).into()
-}
-
 /// Tells the recipient that the release is incomplete. Only the steward learns the names.
 fn warning(files: usize) -> Warning {
-    let count = counted(files as u64, "other input file was", "other input files were");
+    let count = counted(files as u64, "input file was", "input files were");
     let words = Words {
-        en: format!("the release is incomplete: {count} withheld"),
-        zh: format!("发布包不完整：另有 {files} 个输入文件未发布"),
+        en: format!("the release is incomplete: {count} unreadable"),
+        zh: format!("发布包不完整：有 {files} 个输入文件无法读取"),
     };
     Warning { code: "files-withheld", words }
 }

@@ -3,6 +3,7 @@
 use medveil_identifiers::cell;
 use medveil_identifiers::kind::Kind;
 
+use crate::classifier::{Distribution, RowCodes};
 use crate::evidence::{Clue, Topic};
 use crate::header::Header;
 use crate::items::Item;
@@ -38,6 +39,10 @@ pub(crate) struct Field {
     pub(crate) origin: Origin,
     pub(crate) values: KeyValues,
     pub(crate) rows: Vec<Option<u64>>,
+    pub(crate) codes: RowCodes,
+    /// `None` unless it has the dates of events.
+    pub(crate) months: Option<RowCodes>,
+    pub(crate) distribution: Option<Distribution>,
     /// A few values, for evidence that only other tables give.
     pub(crate) glimpse: ColumnProfile,
 }

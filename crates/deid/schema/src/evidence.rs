@@ -123,6 +123,12 @@ clues! {
         "与个人信息同表，且取值形似邮政编码或地区代码";
     DayNumbers, 0, "it names an event, and its numbers may count days from a fixed date",
         "列名表示某一事件，取值可能是自某个固定日期起的天数";
+    OwnValues, 0, "it tells patients apart: hardly any two share a value",
+        "它能区分患者：几乎没有两名患者取值相同";
+    GroupsRows, 0, "its table has no patient, and the rows with one value may be one patient's",
+        "该表未指定患者，而取值相同的行可能属于同一患者";
+    DateLike, 0, "its values may be dates, or follow from dates", "取值可能是日期，或由日期推出";
+    PlaceLike, 0, "nothing rules out that its values name places", "无法排除其取值是地名或地区代码";
     ProperNames, 0, "its values look like names of people or places", "取值像是人名或地名";
 }
 

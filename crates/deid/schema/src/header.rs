@@ -68,6 +68,14 @@ impl Header {
         })
     }
 
+    /// Like [`Header::has`], but only whole words count: `discharge` is no `charge`.
+    pub(crate) fn has_whole(&self, list: &str) -> bool {
+        list.split_whitespace().any(|listed| match listed.is_ascii() {
+            true => self.words.iter().any(|word| word == listed),
+            false => self.joined.contains(listed),
+        })
+    }
+
     /// Whether it ends in one of these words.
     pub(crate) fn ends(&self, list: &str) -> bool {
         list.split_whitespace().any(|word| {

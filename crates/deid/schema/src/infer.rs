@@ -8,6 +8,7 @@ use medveil_identifiers::code::calendar::{Order, Orders};
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::pattern;
 
+use crate::classifier::{Distribution, RowCodes};
 use crate::constraints::{self, Constraints};
 use crate::draft::{Draft, Field, Origin, Verdict, is_record_number};
 use crate::keys::KeyValues;
@@ -80,8 +81,21 @@ impl Inference {
                 || classifier::names_site(&header);
             let rows = if is_compared { values.row_hashes() } else { Vec::new() };
             let glimpse = values.glimpse();
+            let (codes, distribution) = (RowCodes::new(values), Distribution::new(values));
+            let months =
+                (column.kind == Some(Kind::EventDate)).then(|| RowCodes::of_months(values));
             let values = KeyValues::new(values);
-            fields.push(Field { values, verdict, header, origin, rows, glimpse });
+            fields.push(Field {
+                values,
+                verdict,
+                header,
+                origin,
+                rows,
+                codes,
+                months,
+                distribution,
+                glimpse,
+            });
         }
         self.spellings.insert(profile.file.clone(), spelling::shown_by(profiles));
         let stay = classifier::propose_stay(profiles, &fields);

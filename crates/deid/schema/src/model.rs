@@ -13,6 +13,8 @@ use serde::{Deserialize, Serialize};
 use crate::clinical::{ClinicalCodes, ClinicalRoles, EntryType, VariableClasses};
 use crate::evidence::Assessment;
 use crate::forms::Form;
+use crate::layout::StatedLayout;
+use crate::losses::AcceptedLoss;
 use crate::meaning::{Derivation, RowUnit, Stability};
 use crate::roles::{KnownAs, Role};
 use crate::variables::{Notation, Place};
@@ -23,12 +25,14 @@ pub struct Schema {
     /// Sorted by file.
     pub(crate) tables: Vec<Table>,
     pub(crate) assessments: Vec<Assessment>,
+    /// Sorted by file.
+    pub(crate) losses: Vec<AcceptedLoss>,
 }
 
 /// Schemas are equal if they give the same release, however they were reached.
 impl PartialEq for Schema {
     fn eq(&self, other: &Schema) -> bool {
-        self.tables == other.tables
+        self.tables == other.tables && self.losses == other.losses
     }
 }
 
@@ -39,6 +43,12 @@ pub struct Table {
     /// The path in the release.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub file: String,
+    /// Its lasting name: its path in each release, without the extension.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// How it lies in its file.
+    #[serde(default, skip_serializing_if = "StatedLayout::is_empty")]
+    pub layout: StatedLayout,
     /// The known schema that the table follows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub standard: Option<String>,
@@ -177,6 +187,9 @@ pub struct Column {
     /// Whether it is emptied whatever the plan says, because it discloses a protected column.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub remove: bool,
+    /// Whether a draft has emptied it, because it may identify and nobody has answered for it.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub open: bool,
     /// Whether the steward has answered a question about it. A run then asks and changes nothing.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub reviewed: bool,
@@ -323,7 +336,7 @@ impl Schema {
     /// A schema of these tables.
     pub fn new(mut tables: Vec<Table>) -> Schema {
         tables.sort_by(|a, b| a.file.cmp(&b.file));
-        Schema { tables, assessments: Vec::new() }
+        Schema { tables, ..Schema::default() }
     }
 
     /// Parses a schema file. It may leave out tables and columns.
@@ -334,6 +347,8 @@ impl Schema {
             version: u32,
             #[serde(default)]
             table: Vec<Table>,
+            #[serde(default)]
+            loss: Vec<AcceptedLoss>,
         }
         // The parser's own message quotes the line, which is patient data in the wrong file.
         let mut file: File = toml::from_str(text).map_err(|error| {
@@ -355,7 +370,7 @@ impl Schema {
             }
         }
         file.table.iter_mut().try_for_each(Table::complete_confirmed)?;
-        Ok(Schema::new(file.table))
+        Ok(Schema::new(file.table).accepting(file.loss))
     }
 
     /// The schema file, with one line for each column.
@@ -365,9 +380,19 @@ impl Schema {
             let mut head = Table { columns: Vec::new(), ..table.clone() };
             let codes = inline_setting("codes", &std::mem::take(&mut head.codes));
             let parents = inline_setting("belongs-to", &std::mem::take(&mut head.belongs_to));
+            let layout = inline_setting("layout", &std::mem::take(&mut head.layout));
             let head = toml::to_string(&head).expect("a table has only strings and booleans");
             // It ends in the empty list of columns, which is reopened.
-            out.extend(["\n[[table]]\n", head.trim_end().trim_end_matches(']'), "\n"]);
+            let (settings, list) =
+                head.trim_end().rsplit_once('\n').unwrap_or(("", head.trim_end()));
+            out.extend([
+                "\n[[table]]\n",
+                settings,
+                "\n",
+                &layout,
+                list.trim_end_matches(']'),
+                "\n",
+            ]);
             for mut column in table.columns.iter().cloned() {
                 // A proposal that follows from the kind must not outlast a correction of the kind.
                 if !column.is_confirmed() && column.known_as == KnownAs::implied_by(column.kind) {
@@ -379,6 +404,10 @@ impl Schema {
                 out.push_str(",\n");
             }
             out.extend(["]\n", &codes, &parents]);
+        }
+        for loss in &self.losses {
+            let entry = toml::to_string(loss).expect("a loss has only strings and a size");
+            out.extend(["\n[[loss]]\n", &entry]);
         }
         out
     }
@@ -394,19 +423,9 @@ impl Schema {
         Some(&self.tables[at])
     }
 
-    /// Whether every table and every column that may leave is confirmed. If not, a release is a
-    /// draft.
+    /// Whether every table and every column is confirmed or removed, so that no plan makes a draft.
     pub fn is_confirmed(&self) -> bool {
-        self.tables.iter().all(|table| table.confirmed_by.is_some())
-            && self.unconfirmed().next().is_none()
-    }
-
-    /// The columns that are neither confirmed nor removed.
-    pub fn unconfirmed(&self) -> impl Iterator<Item = (&Table, &Column)> {
-        self.tables.iter().flat_map(|table| {
-            let open = table.columns.iter().filter(|c| !c.is_confirmed() && !c.remove);
-            open.map(move |column| (table, column))
-        })
+        self.tables.iter().all(Table::is_confirmed)
     }
 
     /// The tables, each after those in which its patients are looked up.
@@ -460,6 +479,11 @@ impl Schema {
 }
 
 impl Table {
+    /// Whether its patient and joins are confirmed, and each column is confirmed or removed.
+    pub fn is_confirmed(&self) -> bool {
+        self.confirmed_by.is_some() && !self.columns.iter().any(Column::awaits_confirmation)
+    }
+
     /// The index of the column with this name.
     pub fn position(&self, name: &str) -> Option<usize> {
         let exact = self.columns.iter().position(|column| column.name == name);
@@ -540,6 +564,11 @@ impl Column {
         self.confirmed_by.as_ref().is_some_and(|name| !name.trim().is_empty())
     }
 
+    /// Whether it is neither confirmed nor removed for good.
+    pub fn awaits_confirmation(&self) -> bool {
+        !self.is_confirmed() && (!self.remove || self.open)
+    }
+
     /// Whether a person has confirmed this entry. A standard cannot vouch for one site's cells.
     pub fn is_confirmed_by_person(&self) -> bool {
         self.is_confirmed() && !self.confirmed_by.iter().any(|name| name.starts_with("standard:"))
@@ -578,17 +607,17 @@ pub fn table_name(file: &str) -> &str {
 }
 
 /// The line of a setting that is a map, unless that is empty.
-fn inline_setting<T: Serialize>(name: &str, map: &BTreeMap<String, T>) -> String {
-    if map.is_empty() {
+fn inline_setting<T: Serialize + Default + PartialEq>(name: &str, map: &T) -> String {
+    if *map == T::default() {
         return String::new();
     }
     let mut line = format!("{name} = ");
     let written = map.serialize(toml::ser::ValueSerializer::new(&mut line));
-    written.expect("the map has only strings");
+    written.expect("the map has only strings and numbers");
     line + "\n"
 }
 
-const VERSION: u32 = 3;
+const VERSION: u32 = 4;
 
 const PREAMBLE: &str = "\
 # A source dictionary. Confirm it with `medveil review`, and pass it to `deid --schema`.

@@ -9,12 +9,14 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::ops::Range;
 
 use medveil_errors::phrase;
-use medveil_scratch::{Spool, Spooled};
+use medveil_scratch::Spool;
 use memchr::{memchr_iter, memchr3};
 
-use crate::error::{Fault, Place, SheetError};
+use crate::error::{Fault, Place, SheetError, letters};
+use crate::hidden::HiddenLines;
 use crate::tables::{Row, Tables};
 use crate::value::{Shown, Value};
+use crate::workbook::{Area, SpooledTable};
 use crate::write::COLUMNS;
 
 /// A sheet while it becomes text.
@@ -46,6 +48,10 @@ pub(crate) struct Grid {
     /// The number of written bytes, and their limit.
     bytes: u64,
     limit: u64,
+    pub(crate) hidden: HiddenLines,
+    /// The cells of the table, if a person has stated them, and the number of values elsewhere.
+    area: Option<Area>,
+    outside: u64,
 }
 
 /// A group of merged cells, reduced to its first column.
@@ -54,17 +60,6 @@ pub(crate) struct Merged {
     pub(crate) top: u32,
     pub(crate) column: u32,
     pub(crate) bottom: u32,
-}
-
-/// The finished text of a sheet.
-pub(crate) struct Filled {
-    pub(crate) text: Spooled,
-    /// The columns that the text contains.
-    pub(crate) columns: Range<u32>,
-    /// The highest number of cells in a row.
-    pub(crate) widest: usize,
-    /// The columns of the text that hold numbers, dates or truth values.
-    pub(crate) typed: Vec<usize>,
 }
 
 /// The number of bytes that are held back before writing.
@@ -100,7 +95,15 @@ impl Grid {
             typed: vec![0; COLUMNS as usize],
             bytes: 0,
             limit,
+            hidden: HiddenLines::default(),
+            area: None,
+            outside: 0,
         })
+    }
+
+    /// Leaves out the cells beyond an area. Those within it are one table, whatever they look like.
+    pub(crate) fn within(self, area: Option<&Area>) -> Grid {
+        Grid { area: area.cloned(), ..self }
     }
 
     /// Sets the size of a table that begins in the first cell of the sheet.
@@ -118,6 +121,10 @@ impl Grid {
         shown: Shown,
     ) -> Result<(), SheetError> {
         if matches!(value, Value::Blank) {
+            return Ok(());
+        }
+        if self.area.as_ref().is_some_and(|area| !area.contains(row, column)) {
+            self.outside += 1;
             return Ok(());
         }
         let at =
@@ -149,12 +156,12 @@ impl Grid {
     }
 
     /// Finishes the text; `None` if the sheet is empty.
-    pub(crate) fn finish(mut self) -> Result<Option<Filled>, SheetError> {
+    pub(crate) fn finish(mut self) -> Result<Option<SpooledTable>, SheetError> {
         self.end_row()?;
         if let Some((rows, _)) = self.whole {
             self.fill_up(rows)?;
-        } else {
-            self.tables.finish()?;
+        } else if self.area.is_none() {
+            self.tables.check_beside()?;
         }
         self.settle()?;
         let Some((_, columns)) = self.spans.last().cloned() else { return Ok(None) };
@@ -166,7 +173,27 @@ impl Grid {
         }
         let balances = self.typed.iter().skip(columns.start as usize).enumerate();
         let typed = balances.filter(|(_, balance)| **balance > 0).map(|(at, _)| at).collect();
-        Ok(Some(Filled { text, columns, widest: self.widest, typed }))
+
+        // Rows and columns beyond the text have no cells, so it does not matter if they are hidden.
+        let HiddenLines { rows: mut hidden_rows, columns: hidden } = self.hidden;
+        hidden_rows.retain(|rows| u64::from(rows.start) < self.lines);
+        hidden_rows.sort_unstable_by_key(|rows| rows.start);
+        let (blank, filled): (Vec<_>, Vec<_>) = columns
+            .enumerate()
+            .partition(|(_, column)| self.whole.is_none() && self.tables.is_blank(*column));
+        let hidden_columns = filled
+            .into_iter()
+            .filter(|(_, column)| hidden.iter().any(|range| range.contains(column)))
+            .map(|(at, column)| (at, letters(column)));
+        Ok(Some(SpooledTable {
+            text,
+            widest: self.widest,
+            typed,
+            hidden_rows,
+            hidden_columns: hidden_columns.collect(),
+            blank_columns: blank.into_iter().map(|(at, _)| at).collect(),
+            outside: self.outside,
+        }))
     }
 
     fn end_row(&mut self) -> Result<(), SheetError> {
@@ -181,7 +208,11 @@ impl Grid {
             start = *end;
         }
         if self.whole.is_none() {
-            self.tables.see(&Row { number: self.row, cells: &cells })?;
+            let row = Row { number: self.row, cells: &cells };
+            self.tables.count(&row);
+            if self.area.is_none() {
+                self.tables.check_below(&row)?;
+            }
         }
         self.widest = self.widest.max(cells.len());
         let reaching = self.reach(&cells);

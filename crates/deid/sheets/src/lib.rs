@@ -18,7 +18,8 @@
 //! | module | subject |
 //! |---|---|
 //! | `workbook`, `tables` | a workbook and its sheets; finds sheets with a second table |
-//! | `quick`, `parts` | the cells of an Excel sheet; sizes, hidden columns and merged cells |
+//! | `quick`, `parts` | the cells of an Excel sheet; sizes and merged cells |
+//! | `hidden` | the rows and columns that a person who opens a sheet does not see |
 //! | `grid`, `value` | the text of a sheet, and of a cell |
 //! | `write`, `typed` | writes text as a workbook; cells with numbers and dates |
 //! | `limits` | refuses parts that would take too much memory |
@@ -27,6 +28,7 @@
 mod error;
 mod grid;
 mod guard;
+mod hidden;
 mod limits;
 mod parts;
 mod quick;
@@ -37,5 +39,5 @@ mod workbook;
 mod write;
 
 pub use error::{Fault, Place, SheetError};
-pub use workbook::{Sheet, SpooledTable, Table, Workbook};
+pub use workbook::{Area, Sheet, SpooledTable, Table, Workbook};
 pub use write::{write, write_typed};

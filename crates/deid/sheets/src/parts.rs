@@ -2,6 +2,7 @@
 //! sizes, hidden columns and merged cells.
 
 use std::io::{BufRead, BufReader, Cursor, Read, Write as _};
+use std::ops::Range;
 use std::rc::Rc;
 
 use medveil_errors::phrase;
@@ -14,6 +15,7 @@ use zip::{ZipArchive, ZipWriter};
 
 use crate::error::{Fault, SheetError};
 use crate::grid::Merged;
+use crate::hidden::is_hidden_tag;
 use crate::limits::{CELL, check_cells, check_list};
 use crate::quick::Texts;
 
@@ -70,8 +72,8 @@ impl Parts {
         Ok(Parts { zip, sheets: Vec::new(), texts: None })
     }
 
-    /// The hidden columns of a sheet, as the first and last column of each group.
-    pub(crate) fn hidden(&mut self, sheet: usize) -> Result<Vec<(u32, u32)>, SheetError> {
+    /// The hidden columns of a sheet.
+    pub(crate) fn hidden(&mut self, sheet: usize) -> Result<Vec<Range<u32>>, SheetError> {
         if self.sheets.is_empty() {
             self.sheets = self.find_sheets()?;
         }
@@ -80,9 +82,9 @@ impl Parts {
         let part = self.zip.by_name(name).map_err(|_| damaged())?;
         let mut xml = Reader::from_reader(BufReader::new(part).take(CELL << 20));
         each(&mut xml, "sheetData", |tag| {
-            if tag.local_name().as_ref() == "col" && is_true(tag, "hidden") {
+            if tag.local_name().as_ref() == "col" && is_hidden_tag(tag, "width") {
                 let (from, to) = (number(tag, "min")?, number(tag, "max")?);
-                hidden.push((from.checked_sub(1)?, to.checked_sub(1)?));
+                hidden.push(from.checked_sub(1)?..to);
             }
             Some(())
         })?;
@@ -231,7 +233,7 @@ pub(crate) fn damaged() -> SheetError {
 
 /// Calls `found` with each opening tag, until the one named `last`. A tag that `found` cannot read
 /// is a fault of the workbook.
-fn each(
+pub(crate) fn each(
     xml: &mut Reader<impl BufRead>,
     last: &str,
     mut found: impl FnMut(&BytesStart<'_>) -> Option<()>,
@@ -259,10 +261,6 @@ pub(crate) fn attribute(tag: &BytesStart<'_>, name: &str) -> Option<String> {
 
 fn number(tag: &BytesStart<'_>, name: &str) -> Option<u32> {
     attribute(tag, name)?.parse().ok()
-}
-
-fn is_true(tag: &BytesStart<'_>, name: &str) -> bool {
-    attribute(tag, name).is_some_and(|text| text == "1" || text == "true")
 }
 
 /// `C7` as row and column from 0.

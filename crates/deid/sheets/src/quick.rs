@@ -12,6 +12,7 @@ use memchr::{memchr, memchr_iter, memmem};
 
 use crate::error::{Fault, SheetError};
 use crate::grid::Grid;
+use crate::hidden::is_hidden;
 use crate::parts::cell;
 use crate::value::{Shown, Value};
 
@@ -102,6 +103,9 @@ pub(crate) fn read(
                             Some(number) => row = number as u32,
                             None => return Some(Err(NotReadable::Unusual)),
                         }
+                    }
+                    if is_hidden(tag.attribute(b"hidden"), tag.attribute(b"ht")) {
+                        grid.hidden.hide_row(row);
                     }
                     if tag.closed {
                         (row, column) = (row + 1, 0);

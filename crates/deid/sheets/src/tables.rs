@@ -1,6 +1,9 @@
 //! Detects a second table in a sheet. If both were read as one, its cells would stand under the
 //! wrong columns.
 
+use std::cmp::Reverse;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
 use crate::error::{Fault, Place, SheetError};
 
 /// A row to be checked: the cells that are not blank, with their columns.
@@ -23,27 +26,49 @@ pub(crate) struct Tables {
     headers: Vec<Vec<u8>>,
     /// A row that may be the header of a second table.
     suspect: Option<(u32, Vec<u32>)>,
-    /// For each column, the first row with a cell and the number of cells.
-    columns: Vec<(u32, u32)>,
+    columns: Vec<ColumnCells>,
+}
+
+/// Where one column has cells.
+#[derive(Clone, Copy, Default)]
+struct ColumnCells {
+    count: u32,
+    /// The row of the header, and the last row with a cell.
+    first: u32,
+    last: u32,
+    /// A hash of the first cell that is not alone in its row, as a title is.
+    header: Option<u64>,
 }
 
 /// The number of first rows that are remembered.
 const HEADERS: usize = 64;
 
 impl Tables {
-    /// Checks the next row that is not blank.
-    pub(crate) fn see(&mut self, row: &Row<'_>) -> Result<(), SheetError> {
-        for (column, _) in row.cells {
+    /// Counts the cells of the next row that is not blank.
+    pub(crate) fn count(&mut self, row: &Row<'_>) {
+        for (column, text) in row.cells {
             let column = *column as usize;
             if column >= self.columns.len() {
-                self.columns.resize(column + 1, (0, 0));
+                self.columns.resize(column + 1, ColumnCells::default());
             }
-            let (first, cells) = &mut self.columns[column];
-            if *cells == 0 {
-                *first = row.number;
+            let cells = &mut self.columns[column];
+            if cells.header.is_none() {
+                let mut hasher = DefaultHasher::new();
+                text.hash(&mut hasher);
+                cells.first = row.number;
+                cells.header = (row.cells.len() > 1).then(|| hasher.finish());
             }
-            *cells = cells.saturating_add(1);
+            (cells.count, cells.last) = (cells.count.saturating_add(1), row.number);
         }
+    }
+
+    /// Whether no row has a cell in this column.
+    pub(crate) fn is_blank(&self, column: u32) -> bool {
+        self.columns.get(column as usize).is_none_or(|cells| cells.count == 0)
+    }
+
+    /// Checks that the next row does not belong to a table below the first.
+    pub(crate) fn check_below(&mut self, row: &Row<'_>) -> Result<(), SheetError> {
         if let Some((above, named)) = self.suspect.take() {
             let number = |(column, cell): &(u32, &[u8])| named.contains(column) && is_number(cell);
             if row.number == above + 1 && row.cells.iter().any(number) {
@@ -79,20 +104,54 @@ impl Tables {
         Ok(())
     }
 
-    /// Checks the columns after the last row. Two groups of columns with a blank one between them
-    /// are two tables.
-    pub(crate) fn finish(&self) -> Result<(), SheetError> {
-        let mut groups = self.columns.split(|(_, cells)| *cells == 0).filter(|group| {
+    /// Checks the columns after the last row. Groups of columns with blank ones between them are
+    /// separate tables, unless their rows show that they are one.
+    pub(crate) fn check_beside(&self) -> Result<(), SheetError> {
+        let (mut table, mut start) = (Vec::new(), 0);
+        for group in self.columns.split(|cells| cells.count == 0) {
             // A title or a remark is not a table.
-            group.iter().filter(|(_, cells)| *cells >= 2).count() >= 2
-        });
-        let (Some(_), Some(second)) = (groups.next(), groups.next()) else { return Ok(()) };
-        let column =
-            (second.as_ptr() as usize - self.columns.as_ptr() as usize) / size_of::<(u32, u32)>();
-        let row = second.iter().filter(|(_, cells)| *cells > 0).map(|(first, _)| *first).min();
-        Err(at(row.unwrap_or(0), column as u32, Fault::Beside))
+            if group.iter().filter(|cells| cells.count >= 2).count() >= 2 {
+                if !table.is_empty() && !continues(&table, group) {
+                    let row = group.iter().map(|cells| cells.first).min().unwrap_or(0);
+                    return Err(at(row, start as u32, Fault::Beside));
+                }
+                table.extend_from_slice(group);
+            }
+            start += group.len() + 1;
+        }
+        Ok(())
     }
 }
+
+/// Whether the columns on the `right` hold more of the records on the `left`: their headers are in
+/// the same row, are new, and their cells go as far down.
+fn continues(left: &[ColumnCells], right: &[ColumnCells]) -> bool {
+    // A title begins a few columns earlier, and a signature ends a few later.
+    let header_row = |group: &[ColumnCells]| {
+        let mut firsts = Vec::from_iter(group.iter().map(|cells| cells.first));
+        firsts.sort_unstable();
+        firsts[firsts.len() / 2]
+    };
+    let last_row = |group: &[ColumnCells]| {
+        let fullest = group.iter().max_by_key(|cells| (cells.count, Reverse(cells.last)));
+        fullest.map_or(0, |cells| cells.last)
+    };
+    let (top, bottom) = (header_row(left), last_row(left));
+    let records = bottom.saturating_sub(top);
+    let is_repeated = left.iter().any(|cells| cells.header == right[0].header);
+    if records < FEWEST_RECORDS || header_row(right) != top || is_repeated {
+        return false;
+    }
+
+    // A table of its own fills its rows. Values that few records have may end a little earlier.
+    let end = right.iter().map(|cells| cells.last).max().unwrap_or(0);
+    let is_sparse = right.iter().all(|cells| cells.count * 4 < (end - top) * 3);
+    let slack = if is_sparse { records / 4 } else { records / 20 };
+    end + slack >= bottom && last_row(right) <= bottom + records / 20
+}
+
+/// Two tables with fewer records may have the same height by chance.
+const FEWEST_RECORDS: u32 = 5;
 
 fn at(row: u32, column: u32, fault: Fault) -> SheetError {
     SheetError { place: Place { sheet: None, cell: Some((row, column)) }, fault }
@@ -125,10 +184,11 @@ mod tests {
                 .collect();
             if !cells.is_empty() {
                 let row = Row { number: number as u32, cells: &cells };
-                tables.see(&row).map_err(|error| error.to_string())?;
+                tables.count(&row);
+                tables.check_below(&row).map_err(|error| error.to_string())?;
             }
         }
-        tables.finish().map_err(|error| error.to_string())
+        tables.check_beside().map_err(|error| error.to_string())
     }
 
     #[test]
@@ -138,6 +198,24 @@ mod tests {
         assert!(below.starts_with("cell A5: a second table begins here, below"), "{below}");
         let beside = look("id|age||ward|beds\nP1|3||ICU|12\nP2|4||ER|30").unwrap_err();
         assert!(beside.starts_with("cell D1: a second table begins here, beside"), "{beside}");
+    }
+
+    /// Forty records, with blank columns between them and the cells that `right` gives for a row.
+    fn beside(header: &str, right: impl Fn(usize) -> &'static str) -> Result<(), String> {
+        let rows = (0..40).map(|row| format!("P{row}|F|||{}", right(row)));
+        look(&format!("Report\nid|sex|||{header}\n{}", Vec::from_iter(rows).join("\n")))
+    }
+
+    #[test]
+    fn blank_columns_within_the_records_part_no_table() {
+        assert_eq!(beside("weeks|weight", |_| "38|3100"), Ok(()));
+        assert_eq!(beside("died|cause", |row| if row % 6 == 0 { "yes|R99" } else { "" }), Ok(()));
+    }
+
+    #[test]
+    fn a_shorter_or_repeated_table_is_a_second_one() {
+        assert!(beside("ward|beds", |row| if row < 30 { "ICU|12" } else { "" }).is_err());
+        assert!(beside("id|sex", |_| "Q7|M").is_err());
     }
 
     #[test]

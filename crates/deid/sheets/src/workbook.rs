@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, BufReader, Cursor, Read};
+use std::ops;
 
 use calamine::{
     Data, DataRef, ExcelDateTimeType, Ods, OdsError, Range, Reader, SheetType, SheetVisible, Xls,
@@ -10,9 +11,10 @@ use calamine::{
 use medveil_errors::phrase;
 use medveil_scratch::{Content, Spooled};
 
-use crate::error::{Fault, Place, SheetError, letters};
+use crate::error::{Fault, Place, SheetError};
 use crate::grid::{Grid, Merged, limit};
 use crate::guard::catch_panics;
+use crate::hidden::{self, HiddenLines};
 use crate::limits::check_cells;
 use crate::parts::{Parts, cell};
 use crate::quick::{self, Merges, NotReadable, Style};
@@ -23,6 +25,8 @@ use crate::write::TABLE;
 pub struct Workbook {
     book: Book,
     sheets: Vec<Sheet>,
+    /// Those of the sheets of all kinds. An Excel sheet tells its own while it is read.
+    hidden: Vec<HiddenLines>,
     /// The limit for the text of a sheet, in bytes.
     limit: u64,
 }
@@ -37,13 +41,24 @@ pub struct Sheet {
     at: usize,
 }
 
-/// The text of a sheet.
+/// The rows and columns of a sheet that hold a table, counted from 0.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Area {
+    pub rows: ops::Range<u32>,
+    pub columns: ops::Range<u32>,
+}
+
+impl Area {
+    pub(crate) fn contains(&self, row: u32, column: u32) -> bool {
+        self.rows.contains(&row) && self.columns.contains(&column)
+    }
+}
+
+/// The text of a sheet, with its hidden rows and columns.
 #[derive(Debug)]
 pub struct Table {
     /// The text: UTF-8 with commas. The file has no name, but is not encrypted.
     pub text: File,
-    /// Hidden columns that have cells, by their letters.
-    pub hidden_columns: Vec<String>,
     /// The highest number of cells in a row. If it is 1, the sheet is a text and not a table.
     pub widest: usize,
 }
@@ -52,10 +67,17 @@ pub struct Table {
 #[derive(Debug)]
 pub struct SpooledTable {
     pub text: Spooled,
-    pub hidden_columns: Vec<String>,
     pub widest: usize,
     /// The indexes of the columns that hold numbers, dates or truth values.
     pub typed: Vec<usize>,
+    /// The rows of the text that are hidden in the sheet, in order.
+    pub hidden_rows: Vec<ops::Range<u32>>,
+    /// The index and the letters of each hidden column that has cells.
+    pub hidden_columns: Vec<(usize, String)>,
+    /// The indexes of the columns without any cell.
+    pub blank_columns: Vec<usize>,
+    /// The number of values beyond the [`Area`] that was asked for.
+    pub outside: u64,
 }
 
 enum Book {
@@ -119,7 +141,12 @@ impl Workbook {
         };
         let of_cells = |(_, sheet): &(usize, &calamine::Sheet)| sheet.typ == SheetType::WorkSheet;
         let sheets = sheets.iter().enumerate().filter(of_cells).map(sheet).collect();
-        Ok(Workbook { book, sheets, limit })
+        let hidden = match &book {
+            Book::Excel { .. } => Vec::new(),
+            Book::OldExcel(_) => hidden::of_old_excel(open()?)?,
+            Book::OpenDocument(_) => hidden::of_open_document(open()?)?,
+        };
+        Ok(Workbook { book, sheets, hidden, limit })
     }
 
     /// Its sheets with cells, in order.
@@ -145,9 +172,9 @@ impl Workbook {
         sheet: &Sheet,
     ) -> Result<Option<(Table, Vec<usize>)>, SheetError> {
         let Some(table) = self.spooled_table(sheet)? else { return Ok(None) };
-        let SpooledTable { text, hidden_columns, widest, typed } = table;
+        let SpooledTable { text, widest, typed, .. } = table;
         let text = text.open().into_unencrypted_file()?;
-        Ok(Some((Table { text, hidden_columns, widest }, typed)))
+        Ok(Some((Table { text, widest }, typed)))
     }
 
     /// The same, without a readable copy on the disk.
@@ -155,9 +182,27 @@ impl Workbook {
     /// # Errors
     /// The first fault, with its cell.
     pub fn spooled_table(&mut self, sheet: &Sheet) -> Result<Option<SpooledTable>, SheetError> {
+        self.table_in(sheet, None)
+    }
+
+    /// The same for the cells of an `area`, if one is given. The rows above it are blank.
+    ///
+    /// # Errors
+    /// The first fault, with its cell.
+    pub fn table_in(
+        &mut self,
+        sheet: &Sheet,
+        area: Option<&Area>,
+    ) -> Result<Option<SpooledTable>, SheetError> {
         let (name, limit) = (&sheet.name, self.limit);
+        let hidden = self.hidden.get(sheet.at).cloned().unwrap_or_default();
+        let grid = |merged| {
+            let mut grid = Grid::new(merged, limit)?.within(area);
+            grid.hidden.clone_from(&hidden);
+            Ok::<_, SheetError>(grid)
+        };
         let table = catch_panics(|| match &mut self.book {
-            Book::Excel { book, parts } => of_excel(book, parts, sheet, self.limit),
+            Book::Excel { book, parts } => of_excel(book, parts, sheet, area, limit),
             Book::OldExcel(book) => {
                 let merged = book.merge_cells_by_sheet_name(name).unwrap_or_default();
                 let merged = merged.iter().filter(|range| range.end.0 > range.start.0);
@@ -169,12 +214,12 @@ impl Workbook {
                 let merged = merged.collect();
                 book.worksheet_range(name)
                     .map_err(of_xls)
-                    .and_then(|range| of_range(&range, merged, limit))
+                    .and_then(|range| of_range(&range, grid(merged)?))
             }
             Book::OpenDocument(book) => book
                 .worksheet_range(name)
                 .map_err(of_ods)
-                .and_then(|range| of_range(&range, Vec::new(), limit)),
+                .and_then(|range| of_range(&range, grid(Vec::new())?)),
         });
         table.map_err(|error| error.at(name))
     }
@@ -187,13 +232,15 @@ fn of_excel(
     book: &mut Xlsx<BufReader<Content>>,
     parts: &mut Parts,
     sheet: &Sheet,
+    area: Option<&Area>,
     limit: u64,
 ) -> Result<Option<SpooledTable>, SheetError> {
     let hidden = parts.hidden(sheet.at)?;
     let table = book.defined_names().iter().find(|(name, _)| name == TABLE);
-    let whole = table.and_then(|(_, range)| end_of(range));
+    let whole = table.and_then(|(_, range)| end_of(range)).filter(|_| area.is_none());
     let grid = |merged| {
-        let mut grid = Grid::new(merged, limit)?;
+        let mut grid = Grid::new(merged, limit)?.within(area);
+        grid.hidden.columns.clone_from(&hidden);
         if let Some((rows, columns)) = whole {
             grid.is_whole(rows, columns);
         }
@@ -225,6 +272,9 @@ fn of_excel(
         Err(NotReadable::Fault(fault)) => return Err(fault),
         Err(NotReadable::Unusual) => {
             let mut grid = grid(merged)?;
+            if let Some(part) = parts.sheet(sheet.at) {
+                grid.hidden.add_excel_rows(part)?;
+            }
             let mut has_blanks = false;
             while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(of_xlsx)? {
                 let shown = shown.get(style).copied().unwrap_or_default();
@@ -238,15 +288,7 @@ fn of_excel(
             grid
         }
     };
-    let Some(filled) = grid.finish()? else { return Ok(None) };
-    let hidden = |column: &u32| hidden.iter().any(|(from, to)| (*from..=*to).contains(column));
-    let hidden_columns = filled.columns.clone().filter(hidden).map(letters).collect();
-    Ok(Some(SpooledTable {
-        text: filled.text,
-        hidden_columns,
-        widest: filled.widest,
-        typed: filled.typed,
-    }))
+    grid.finish()
 }
 
 /// Refuses the first formula without a value, which would pass for a blank cell. This takes a pass
@@ -299,23 +341,12 @@ fn end_of(range: &str) -> Option<(u32, u32)> {
     Some((row + 1, column + 1))
 }
 
-fn of_range(
-    range: &Range<Data>,
-    merged: Vec<Merged>,
-    limit: u64,
-) -> Result<Option<SpooledTable>, SheetError> {
-    let mut grid = Grid::new(merged, limit)?;
+fn of_range(range: &Range<Data>, mut grid: Grid) -> Result<Option<SpooledTable>, SheetError> {
     let (top, left) = range.start().unwrap_or_default();
     for (row, column, data) in range.used_cells() {
         grid.cell((top + row as u32, left + column as u32), &Value::from(data), Shown::default())?;
     }
-    let filled = grid.finish()?;
-    Ok(filled.map(|filled| SpooledTable {
-        text: filled.text,
-        hidden_columns: Vec::new(),
-        widest: filled.widest,
-        typed: filled.typed,
-    }))
+    grid.finish()
 }
 
 /// Converts an error of the library. Only its kind is kept, because its message may contain a

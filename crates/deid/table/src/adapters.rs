@@ -25,15 +25,13 @@ impl Transform for RoundedKey {
 /// An action on dates that reads them as their column writes them.
 pub(super) struct DateAction {
     pub(super) inner: Box<dyn Transform>,
-    /// Whether days and months always get two digits.
-    pub(super) pads: bool,
     pub(super) orders: Orders,
     pub(super) newest: i32,
 }
 
 impl Transform for DateAction {
     fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
-        self.read_and_pad(cell, out, &|cell, out| self.inner.apply(cell, out))
+        self.read(cell, out, &|cell, out| self.inner.apply(cell, out))
     }
 
     fn reads(&self) -> Reads {
@@ -64,24 +62,7 @@ impl Tagged for DateAction {
         tag: &[u8; 32],
         out: &mut String,
     ) -> Result<Effect, Refusal> {
-        self.read_and_pad(cell, out, &|cell, out| tagged(&*self.inner).apply_tag(cell, tag, out))
-    }
-}
-
-/// Gives two digits to the day and month of the date that begins at `start`. A shifted date in its
-/// source's spelling would reveal the source: only October to December look padded in `m/d/yyyy`.
-fn pad(out: &mut String, start: usize) {
-    if matches!(out.as_bytes()[start..], [_, _, _, _, b'-', _, _, b'-', _, b'0'..=b'9', ..])
-        || out[start..].parse::<f64>().is_ok()
-    {
-        return;
-    }
-    let end = out[start..].find(':').map_or(out.len(), |colon| (start + colon).saturating_sub(1));
-    for at in (start..end).rev() {
-        let is_digit = |at: usize| out.as_bytes().get(at).is_some_and(u8::is_ascii_digit);
-        if is_digit(at) && !is_digit(at + 1) && (at == start || !is_digit(at - 1)) {
-            out.insert(at, '0');
-        }
+        self.read(cell, out, &|cell, out| tagged(&*self.inner).apply_tag(cell, tag, out))
     }
 }
 
@@ -110,20 +91,6 @@ fn tagged(inner: &dyn Transform) -> &dyn Tagged {
 }
 
 impl DateAction {
-    fn read_and_pad(
-        &self,
-        cell: &Cell<'_>,
-        out: &mut String,
-        apply: &CellFn<'_>,
-    ) -> Result<Effect, Refusal> {
-        let start = out.len();
-        let effect = self.read(cell, out, apply)?;
-        if self.pads {
-            pad(out, start);
-        }
-        Ok(effect)
-    }
-
     fn read(
         &self,
         cell: &Cell<'_>,

@@ -3,7 +3,9 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use medveil_deid_core::action::{Cell, Change, Effect, GENERALIZE, Method, Secret, Site};
+use medveil_deid_core::action::{
+    Cell, Change, Effect, GENERALIZE, Method, RowFilter, Secret, Site,
+};
 use medveil_deid_core::assess::{ColumnSpec, Knowledge, Spec, Whose};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Order;
@@ -18,6 +20,7 @@ use medveil_deid_core::study::Study;
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{ColumnRoles, KnownAs, Role};
 
+use crate::block::ColumnBlock;
 use crate::fate::{BoundColumn, Fate};
 use crate::modelled::{CellScreen, TableModel};
 use crate::names;
@@ -60,6 +63,8 @@ pub(crate) struct Binding {
     /// With a model, it checks kept columns in place of `watched`.
     pub(super) screen: Option<CellScreen>,
     pub(super) refusers: Refusers,
+    /// The tests that select rows, each with the column that it reads.
+    pub(super) filters: Vec<(usize, RowFilter)>,
     /// The run's patient index, with the kind of the numbers that this table has for its patients.
     index: Option<(Arc<PatientIndex>, Option<Kind>)>,
 }
@@ -101,6 +106,7 @@ impl Binding {
             (None, None) => find_subject(&findings),
         };
 
+        let filters = filters(plan, study, file, &findings)?;
         let mut columns = Vec::with_capacity(findings.len());
         let withheld = study.extract().and_then(|extract| extract.withheld().get(file));
         for (i, finding) in findings.into_iter().enumerate() {
@@ -113,8 +119,10 @@ impl Binding {
                 columns.push(BoundColumn { finding, rule: None, fate, level: 0 });
                 continue;
             }
-            let rule = plan.rule_in_table(file, &finding.name, finding.kind);
-            let rule = model.as_ref().map_or(rule, |model| model.rule(plan, i, rule));
+            let rule = match &model {
+                Some(model) => model.rule(plan, i),
+                None => plan.rule_in_table(file, &finding.name, finding.kind),
+            };
             let fate = match rule {
                 None => match plan.head.unmatched {
                     Unmatched::Keep => Fate::Keep,
@@ -213,6 +221,7 @@ impl Binding {
         let mut binding = Binding {
             index: study.patients().cloned().zip(kind),
             refusers: study.refusers().clone(),
+            filters,
             watched: WatchedContent::in_columns(plan, &columns),
             screen: model.as_ref().map(|_| CellScreen::new(plan, study, &columns)),
             model,
@@ -341,9 +350,20 @@ impl Binding {
         self.quasi_identifiers.clone_from(&self.known_columns);
     }
 
-    /// Whether the action on a column may drop records.
+    /// The rows of a block that `drop-row` rules leave out. A row may be listed twice.
+    pub(super) fn unselected_rows(&self, rows: &ColumnBlock) -> Vec<usize> {
+        let mut unselected = rows.unselected.clone();
+        for (at, filter) in &self.filters {
+            let Some(column) = rows.columns.get(*at) else { continue };
+            unselected.extend(column.rows_where(&mut |cell| filter.drops(cell)));
+        }
+        unselected
+    }
+
+    /// Whether the values of a column may drop records.
     pub(super) fn drops_records(&self, plan: &Plan, column: usize) -> bool {
-        self.columns[column].rule.is_some_and(|rule| plan.rules[rule].action.drops_records())
+        self.filters.iter().any(|(at, _)| *at == column)
+            || self.columns[column].rule.is_some_and(|rule| plan.rules[rule].action.drops_records())
     }
 
     /// The patient that a cell of the patients' column stands for. That column may hold visits.
@@ -391,6 +411,27 @@ impl Binding {
 /// The highest number of equivalence classes that are counted exactly. Beyond it, classes are
 /// sampled.
 pub(super) const MAX_CLASSES: usize = 1 << 19;
+
+/// Binds the rules that select rows. They read a column whatever becomes of it.
+fn filters(
+    plan: &Plan,
+    study: &Study,
+    file: &str,
+    findings: &[ColumnFinding],
+) -> Result<Vec<(usize, RowFilter)>, TableError> {
+    let mut filters = Vec::new();
+    for (at, ColumnFinding { name, kind, .. }) in findings.iter().enumerate() {
+        for rule in plan.filters_in_table(file, name, *kind) {
+            let site = Site { study, kind: *kind, label: name };
+            let filter = RowFilter::new(&*rule.action, &site).map_err(|error| {
+                let trouble = Trouble::Action { action: rule.action.method().name, error };
+                TableError::at_column(at + 1, name, trouble)
+            })?;
+            filters.push((at, filter));
+        }
+    }
+    Ok(filters)
+}
 
 /// The name of the class of the oldest, if the column's action puts them into one.
 fn oldest(plan: &Plan, column: &BoundColumn, study: &Study) -> Option<String> {

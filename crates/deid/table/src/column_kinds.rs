@@ -64,7 +64,5 @@ pub(crate) fn stated(name: &str, entry: Option<&Column>) -> ColumnFinding {
 /// The table's entry, if nothing in it is left to a guess.
 fn confirmed_table<'a>(terms: &Terms<'a>) -> Option<&'a Table> {
     let table = terms.study.extract()?.schema().table(terms.keys.noise.file())?;
-    let is_confirmed = table.confirmed_by.is_some()
-        && table.columns.iter().all(|column| column.is_confirmed() || column.remove);
-    is_confirmed.then_some(table)
+    table.is_confirmed().then_some(table)
 }

@@ -80,6 +80,10 @@ pub(super) fn transform(
         followed: 0,
         first_ages: Vec::new(),
     };
+    // Rows are selected by the source's values, before any action and in every pass.
+    let unselected = binding.unselected_rows(rows).into_iter();
+    unselected.filter(|row| !is_skipped(*row)).for_each(|row| done.dropped[row] = true);
+
     // Each distinct patient is looked up once: first by the tables' joins, then in all formats.
     let link = binding.subject.map(|column| &rows.columns[column]);
     let links = link.into_iter().flat_map(EncodedColumn::values);

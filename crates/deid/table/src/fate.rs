@@ -2,9 +2,7 @@
 
 use std::fmt;
 
-use medveil_deid_core::action::{
-    self, Action, Change, Method, Output, ParameterError, Site, Transform,
-};
+use medveil_deid_core::action::{Action, Change, Method, Output, ParameterError, Site, Transform};
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::identity::{NumberColumn, PatientIndex};
 
@@ -72,14 +70,6 @@ impl BoundColumn {
             Fate::Keep => "keep",
             Fate::Drop => "drop",
             Fate::Apply { action, .. } => action,
-        }
-    }
-
-    /// The method of the action that its values go through, if any.
-    pub(crate) fn method(&self) -> Option<&'static Method> {
-        match &self.fate {
-            Fate::Apply { action: name, .. } => action::method(name),
-            Fate::Keep | Fate::Drop => None,
         }
     }
 

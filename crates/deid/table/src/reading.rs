@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use medveil_deid_core::action::{Cell, Effect, GENERALIZE, Reads, Refusal, Takes, Transform};
+use medveil_deid_core::action::{Cell, Effect, Refusal, Takes, Transform};
 use medveil_deid_core::code::calendar::{Order, Orders};
 use medveil_deid_core::code::resident_id::ResidentId;
 use medveil_deid_core::error::{TableError, Trouble};
@@ -153,7 +153,6 @@ impl TableSpelling {
             let identifies = subject == Some(i)
                 || kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
             let ties = column.change().is_token();
-            let is_generalised = column.method() == Some(GENERALIZE);
             let Fate::Apply { transform, .. } = &mut column.fate else {
                 if reading.rounded && subject == Some(i) {
                     return Err(TableError::at_column(
@@ -187,10 +186,7 @@ impl TableSpelling {
             *transform = match takes {
                 Takes::Dates => {
                     let orders = orders_of(reading);
-                    let pads = binding.model.is_some()
-                        && matches!(inner.reads(), Reads::Subject)
-                        && !is_generalised;
-                    Box::new(DateAction { inner, pads, orders, newest })
+                    Box::new(DateAction { inner, orders, newest })
                 }
                 Takes::Numbers => {
                     Box::new(NumberAction { inner, mark: reading.mark, grouped: reading.grouped })

@@ -1,6 +1,7 @@
 //! The rows that a run treats as if the export lacked them.
 
 use medveil_persons::register::{Exclusion, NumberRole};
+use medveil_schema::PossibleLink;
 
 use crate::bind::Binding;
 use crate::block::ColumnBlock;
@@ -41,6 +42,29 @@ impl Binding {
                 }
             }
         }
-        refused.into_iter().map(|row| row == Some(true)).collect()
+        let Some(model) = &self.model else {
+            return refused.into_iter().map(|row| row == Some(true)).collect();
+        };
+
+        // While the link is a guess, a row leaves only if it is nobody's who has withdrawn.
+        let (schema, table) = (model.extract.schema(), &model.table);
+        let may_hide_patients = schema.may_hide_patients(table);
+        let mut refused = Vec::from_iter(refused.iter().map(|it| it.unwrap_or(may_hide_patients)));
+        for (column, link) in rows.columns.iter().zip(schema.possible_links(table)) {
+            let named = column.map(|cell| leads_to_refuser(link, cell, exclusion));
+            refused.iter_mut().zip(named).for_each(|(row, is_named)| *row |= is_named);
+        }
+        refused
+    }
+}
+
+fn leads_to_refuser(link: PossibleLink, cell: &str, exclusion: &Exclusion) -> bool {
+    // Ages, counts and codes equal a short number by chance.
+    const LONG: usize = 6;
+    match link {
+        PossibleLink::None => false,
+        PossibleLink::Visits => exclusion.has_visit(cell),
+        PossibleLink::LongNumbers => cell.len() >= LONG && exclusion.has_number_or_visit(cell),
+        PossibleLink::Numbers => exclusion.has_number_or_visit(cell),
     }
 }

@@ -103,6 +103,7 @@ impl Binding {
             origin: source.origin.clone(),
             leaves: Arc::clone(&source.leaves),
             cache: source.cache.clone(),
+            unselected: self.unselected_rows(source),
         })
     }
 
@@ -272,7 +273,6 @@ fn unasked_entries(extract: &Extract, table: &Table) -> BTreeSet<usize> {
 fn has_own_rule(plan: &Plan, table: &Table, column: &Column) -> bool {
     let rule = plan.rule_in_table(&table.file, &column.name, column.kind).map(|at| &plan.rules[at]);
     rule.is_some_and(|rule| {
-        matches!(rule.matcher, Match::Column(_))
-            && (rule.action.method().change != Change::Kept || rule.action.drops_records())
+        matches!(rule.matcher, Match::Column(_)) && rule.action.method().change != Change::Kept
     })
 }

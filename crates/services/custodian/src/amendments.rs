@@ -341,7 +341,11 @@ fn changed_columns(plan: &Plan, file: &SchemaFile, found: &Schema) -> Vec<(Colum
         } else if !new.follows_host() {
             let mut emptied = new.clone();
             (emptied.remove, emptied.key) = (true, None);
-            let added = [new.clone(), emptied].into_iter().find(|it| may_add(plan, registered, it));
+
+            // Beside a confirmed dictionary, what nobody has seen would make the release a draft.
+            let is_unseen = |it: &Column| registered.is_confirmed() && it.awaits_confirmation();
+            let mut forms = [new.clone(), emptied].into_iter().filter(|it| !is_unseen(it));
+            let added = forms.find(|it| may_add(plan, registered, it));
             changed.extend(added.map(|variable| (variable, Vec::new())));
         }
     }

@@ -7,6 +7,7 @@ use std::time::Instant;
 use medveil_deid_core::cell::identity;
 use medveil_ledger::state::consent::Answer;
 use medveil_ledger::state::dataset::Dataset as Registered;
+use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{DatasetId, ReleaseId, RequestId};
 
@@ -17,6 +18,7 @@ use crate::error::JobError;
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
 use crate::keys::suite;
+use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, Tip, latest};
 use crate::membership::Cohorts;
 use crate::preview::NO_REQUEST;
@@ -54,6 +56,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             fault: format!("there is no copy of version {version}"),
         })?;
         Ok(Dataset::read(&self.copy(settings, version), &schema)?)
+    }
+
+    /// Whether a grant's plan would make a draft of a version. It reads no record.
+    pub(crate) fn makes_draft(
+        &self,
+        grant: &Grant,
+        (id, version): (DatasetId, u64),
+    ) -> Result<bool, JobError> {
+        let versions = self.store.versions(self.dataset(id)?.0.label)?;
+        let schema = versions.into_iter().find(|(number, ..)| *number == version);
+        let Some(files) = schema.and_then(|(.., schema)| SchemaFile::parse(&schema)) else {
+            return Ok(false);
+        };
+        Ok(require_confirmed(&self.agreed_plan(grant)?, &files).is_err())
     }
 
     /// The ids of the patients in each file of a dataset, and last those in its further columns.
@@ -119,6 +135,25 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(members)
     }
 
+    /// The figures of the delivery before, if this one takes no new data. Outside a project, each
+    /// version takes the newest data, unless nobody has confirmed those.
+    fn only_removes(
+        &self,
+        (id, version): (ReleaseId, u64),
+        progress: &Progress,
+        grant: &Grant,
+        tip: Tip,
+    ) -> Result<Option<Figures>, JobError> {
+        if self.is_project(grant)? {
+            return Ok(self.repeated_delivery((id, version), progress, grant, tip)?);
+        }
+        let before = latest::<Release>(&self.ledger, &id)?;
+        let newest = latest::<Registered>(&self.ledger, &progress.dataset)?;
+        let Some((before, newest)) = before.zip(newest) else { return Ok(None) };
+        let is_draft = self.makes_draft(grant, (progress.dataset, newest.version))?;
+        Ok(is_draft.then_some(before.value.figures))
+    }
+
     /// Selects the patients according to the present state, and stores them.
     pub(crate) fn select_cohort(
         &mut self,
@@ -131,8 +166,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.check_comparable(progress.dataset, grant.request.organisation)?;
         let since = Instant::now();
         let Progress { request, dataset, .. } = *progress;
-        let repeated =
-            self.repeated_delivery((id, version), progress, grant, self.ledger.tip()?)?;
+        let repeated = self.only_removes((id, version), progress, grant, self.ledger.tip()?)?;
         let number = repeated.as_ref().map(|before| before.dataset_version);
         let (dataset_version, mut source) = match number.map(|n| (n, self.open_version(dataset, n)))
         {
@@ -140,8 +174,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             // A restore may have lost the copy.
             _ => self.current(dataset)?,
         };
-        // The cohort binds the version, and a confirmed dictionary will come with a new one.
-        require_confirmed(&self.agreed_plan(grant)?, &source.schema)?;
+
+        // The cohort binds the version, and a confirmed dictionary will come with a new one. What
+        // only removes patients from data that the recipient has must not wait for that.
+        if number != Some(dataset_version) {
+            require_confirmed(&self.agreed_plan(grant)?, &source.schema)?;
+        }
         self.amend_for_selection(
             (request, version),
             (dataset, dataset_version),
@@ -153,7 +191,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let since = Instant::now();
         let tip = self.ledger.tip()?;
         // An order has come meanwhile, and counts as served by a cohort of this height.
-        if self.repeated_delivery((id, version), progress, grant, tip)? != repeated {
+        if self.only_removes((id, version), progress, grant, tip)? != repeated {
             return self.select_cohort(id, version, progress, grant, selection);
         }
         let draft = Draft { request, dataset, version, source: &source, grant, selection, tip };

@@ -13,6 +13,7 @@ use medveil_ledger::state::trail::{Reason as Why, Step, TrailEntry};
 use medveil_ledger::{DatasetId, Digest, ObjectRef, Slug};
 use medveil_omop::{Binding, Mapped, Mapping, Shares};
 use medveil_run::Source;
+use medveil_scratch::Storage;
 use serde_json::{Map, Value, json};
 use tempfile::TempDir;
 
@@ -91,7 +92,8 @@ pub(crate) fn map(
     let folder = tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder);
     let folder = folder.map_err(file_fault(&settings.folder))?;
     let job = reading(input, settings)?;
-    let mapped = medveil_omop::map(&[input.to_owned()], mapping, folder.path(), &job);
+    let mapped =
+        medveil_omop::map(&[input.to_owned()], mapping, folder.path(), &Storage::Temporary, &job);
     let mapped = mapped.map_err(invalid)?;
     // The model's tables have classes of their own.
     if let Some(name) = mapped.guarded.first()

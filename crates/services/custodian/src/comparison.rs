@@ -1,12 +1,12 @@
 //! Compares a live source with the copy of its latest version, without copying it.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{BufReader, Read};
 use std::path::Path;
 
 use medveil_dicom::Image;
 use medveil_run::Source;
+use medveil_scratch::Content;
 
 use crate::error::JobError;
 use crate::source::live;
@@ -24,10 +24,8 @@ pub(crate) enum Change {
 
 /// Whether two files exist and have the same content.
 pub(crate) fn same_bytes(one: &Path, other: &Path) -> bool {
-    let size =
-        |path: &Path| path.metadata().ok().filter(|file| file.is_file()).map(|file| file.len());
-    size(one).is_some()
-        && size(one) == size(other)
+    let size = |path: &Path| path.is_file().then(|| Content::open(path).ok()?.size().ok())?;
+    size(one).is_some_and(|found| size(other) == Some(found))
         && matches!(begins_with(one, other), Ok(Some(_)))
 }
 
@@ -93,7 +91,7 @@ fn more_than(new: &Source, old: &Source) -> Result<Option<bool>, JobError> {
 /// point.
 fn begins_with(longer: &Path, shorter: &Path) -> std::io::Result<Option<bool>> {
     let (mut a, mut b) =
-        (BufReader::new(File::open(longer)?), BufReader::new(File::open(shorter)?));
+        (BufReader::new(Content::open(longer)?), BufReader::new(Content::open(shorter)?));
     let (mut one, mut other) = ([0; 64 << 10], [0; 64 << 10]);
     let mut last = b'\n';
     loop {
@@ -138,6 +136,7 @@ mod tests {
                 Some(&header),
                 &rows,
                 &folder.join("a.parquet"),
+                &medveil_scratch::Storage::Temporary,
             )
             .unwrap();
         };

@@ -6,6 +6,7 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
+use medveil_deid_core::confirmation::Unconfirmed;
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_deid_core::plan::Plan;
 use medveil_ledger::Slug;
@@ -19,21 +20,30 @@ use crate::reason::Reason;
 /// The code under which a release waits for a confirmed dictionary.
 pub(crate) const UNCONFIRMED: &str = "custodian.unconfirmed";
 
+/// The dictionary, and a text that changes with the layouts of the live source.
 #[derive(Default)]
-pub(crate) struct ConfirmedSchema(Schema);
+pub(crate) struct ConfirmedSchema(Schema, String);
 
 impl ConfirmedSchema {
+    /// The entries describe the registered copy. Its files keep the names that the ledger binds.
     pub(crate) fn read(plans: &Path, label: Slug) -> Result<Self, Reason> {
-        match read_text(&plans.join(format!("schemas/{label}.toml")), MAX_TEXT_BYTES) {
-            Ok(text) => Schema::from_toml(&text).map(Self).map_err(invalid),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Self::default()),
-            Err(error) => Err(invalid(error)),
-        }
+        let dictionary = read_dictionary(plans, label)?;
+        let of_copy = |table: Table| Table { name: None, layout: table.layout.of_copy(), ..table };
+        let tables = dictionary.described_tables().into_iter().map(of_copy).collect();
+        let layouts = dictionary.tables().iter().filter(|table| !table.layout.is_empty());
+        let layouts = layouts.map(|table| json!([table.file, table.layout]).to_string()).collect();
+        Ok(Self(dictionary.with_tables(tables), layouts))
     }
 
     /// Text that changes with the schema; empty if there is none.
     pub(crate) fn stamp(&self) -> String {
-        self.0.tables().iter().map(|table| json!(table).to_string()).collect()
+        let tables = self.0.tables().iter().map(|table| json!(table).to_string());
+        let tables = tables.chain([self.1.clone()]);
+        tables.chain(self.0.losses().iter().map(|loss| json!(loss).to_string())).collect()
+    }
+
+    pub(crate) fn accepts(&self, loss: &medveil_run::Loss) -> bool {
+        loss.accepted_by(&self.0).is_some()
     }
 
     /// A registration's schema with these tables in place of its confirmed ones. If they agree, it
@@ -82,11 +92,20 @@ impl ConfirmedSchema {
     }
 }
 
+/// The file as the steward has written it; an empty dictionary if there is none.
+pub(crate) fn read_dictionary(plans: &Path, label: Slug) -> Result<Schema, Reason> {
+    match read_text(&plans.join(format!("schemas/{label}.toml")), MAX_TEXT_BYTES) {
+        Ok(text) => Schema::from_toml(&text).map_err(invalid),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Schema::default()),
+        Err(error) => Err(invalid(error)),
+    }
+}
+
 /// Replaces the inferred parts of a table's model by the confirmed ones. What follows from them for
 /// other columns is left to the [check](crate::amendments).
 pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
     // A column that an export has gained since is withheld until somebody has seen it.
-    if Schema::new(vec![confirmed.clone()]).is_confirmed() && !confirmed.columns.is_empty() {
+    if confirmed.is_confirmed() && !confirmed.columns.is_empty() {
         let is_new = |column: &&mut Column| confirmed.position(&column.name).is_none();
         model.columns.iter_mut().filter(is_new).for_each(|column| column.remove = true);
     }
@@ -131,19 +150,24 @@ pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
     table
 }
 
-/// Whether releases of a registered version are no drafts.
+/// Whether the dictionary of a registered version is confirmed for every plan.
 pub(crate) fn is_confirmed(files: &[SchemaFile]) -> bool {
-    let tables = files.iter().filter(|file| file.layout().is_some_and(Layout::is_table));
-    let models: Option<Vec<Table>> = tables.map(|file| file.latest_model().cloned()).collect();
-    models.is_some_and(|models| Schema::new(models).is_confirmed())
+    registered_schema(files).is_some_and(|schema| schema.is_confirmed())
 }
 
-/// Lets a release wait while its plan demands a confirmed dictionary, and the version has none.
+/// Lets a release wait while the plan would make a draft of a registered version.
 pub(crate) fn require_confirmed(plan: &Plan, files: &[SchemaFile]) -> Result<(), Reason> {
-    if plan.requires_confirmed() && !is_confirmed(files) {
-        return Err(Reason::Held { name: UNCONFIRMED.to_owned() });
+    match registered_schema(files) {
+        Some(schema) if Unconfirmed::new(plan, &schema).is_empty() => Ok(()),
+        _ => Err(Reason::Held { name: UNCONFIRMED.to_owned() }),
     }
-    Ok(())
+}
+
+/// `None` if a table was registered without a model.
+fn registered_schema(files: &[SchemaFile]) -> Option<Schema> {
+    let tables = files.iter().filter(|file| file.layout().is_some_and(Layout::is_table));
+    let models: Option<Vec<Table>> = tables.map(|file| file.latest_model().cloned()).collect();
+    models.map(Schema::new)
 }
 
 /// Whether a confirmed table says how its rows reach their patients, or that they have none.

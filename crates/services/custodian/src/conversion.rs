@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use medveil_run::{Converted, Source, table_of_part};
+use medveil_schema::Schema;
 
 use crate::reason::Reason;
 use crate::settings::{DatasetSettings, Place};
@@ -15,6 +16,8 @@ pub(crate) struct Conversion<'a> {
     /// The local file or folder, and its data files.
     pub(crate) input: &'a Path,
     pub(crate) sources: &'a [Source],
+    /// It states the layouts of the files.
+    pub(crate) dictionary: &'a Schema,
     pub(crate) scratch: &'a Path,
 }
 
@@ -27,24 +30,27 @@ impl Conversion<'_> {
     /// Converts the tables for comparison with the `copy` of a version. Tables that the version
     /// holds unconverted stay so, which keeps their roots and their noise.
     pub(crate) fn after(&self, copy: &Path) -> Result<Option<Converted>, Reason> {
-        if self.tables(self.sources).is_empty() {
+        if self.tables(self.sources, self.dictionary).is_empty() {
             return Ok(None);
         }
-        self.except(&self.tables(&live(copy)?))
+        self.except(&self.tables(&live(copy)?, &Schema::default()))
     }
 
     fn except(&self, kept: &BTreeSet<String>) -> Result<Option<Converted>, Reason> {
-        if self.tables(self.sources).is_subset(kept) {
+        if self.tables(self.sources, self.dictionary).is_subset(kept) {
             return Ok(None);
         }
-        Converted::new(&[self.input.to_owned()], self.dataset.label.as_str(), kept, self.scratch)
+        let dataset = (self.dataset.label.as_str(), self.dictionary);
+        Converted::new(&[self.input.to_owned()], dataset, kept, self.scratch)
             .map_err(|error| Reason::Source { fault: error.to_string() })
     }
 
-    fn tables(&self, sources: &[Source]) -> BTreeSet<String> {
+    fn tables(&self, sources: &[Source], dictionary: &Schema) -> BTreeSet<String> {
         // The result of a query is a whole table, whatever its name.
-        let files = sources.iter().filter(|_| !matches!(self.dataset.path, Place::Database(_)));
-        files.filter_map(|file| Converted::table_of(file, self.dataset.label.as_str())).collect()
+        if matches!(self.dataset.path, Place::Database(_)) {
+            return BTreeSet::new();
+        }
+        Converted::tables_of(sources, self.dataset.label.as_str(), dictionary)
     }
 }
 

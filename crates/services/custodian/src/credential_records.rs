@@ -24,6 +24,7 @@ use medveil_table::Job;
 use serde::Serialize;
 
 use crate::completion;
+use crate::credential_doubts::{Doubts, is_hedged};
 
 /// The columns with the standard codes of the common model.
 const MAPPED_TEST: &str = "measurement_source_value";
@@ -57,6 +58,8 @@ pub struct Found {
     pub skipped: usize,
     /// The number of their rows with a record whose date is not empty, and is no day.
     pub undated: usize,
+    /// The number of their rows that are suspected, ruled out or cancelled, and so left out.
+    pub doubted: usize,
     /// The tables that were read.
     pub tables: Vec<Table>,
     /// The places of the unreadable cells.
@@ -107,8 +110,14 @@ impl Found {
             completion::detected(file, findings, completion::find(dictionary, file))
         };
         let names = |file: &str, findings: &[ColumnFinding]| {
-            let columns = named.among(findings, &model(file, findings));
-            Vec::from_iter(columns.names().cloned())
+            let model = model(file, findings);
+            let columns = named.among(findings, &model);
+            let doubts = Doubts::new(&model, completion::find(dictionary, file));
+            let mut names = Vec::from_iter(columns.names().cloned());
+            names.extend(
+                doubts.headers().filter(|it| columns.names().all(|own| own != *it)).cloned(),
+            );
+            names
         };
         let variables = |file: &str, findings: &[ColumnFinding]| {
             PlacedVariables::new(completion::find(dictionary, file), findings)
@@ -140,7 +149,9 @@ impl Found {
                     _ => model.date_order,
                 };
                 let stated = stated.filter(|_| job.hints.dates == Order::Undeclared);
-                found.add(table, &model, &columns, wanted, stated.unwrap_or(job.hints.dates));
+                let order = stated.unwrap_or(job.hints.dates);
+                let doubts = Doubts::new(&model, completion::find(dictionary, &table.name));
+                found.add(table, &model, &columns, &doubts, wanted, order);
                 found.tables.push(Table { name: table.name.clone(), columns });
             }
         }
@@ -155,6 +166,7 @@ impl Found {
         table: &TableColumns,
         model: &medveil_schema::Table,
         named: &Columns,
+        doubts: &Doubts<'_>,
         wanted: &dyn Fn(&str) -> bool,
         order: Order,
     ) {
@@ -165,6 +177,7 @@ impl Found {
         let format = dates.map(|dates| DateFormat::infer(&dates.labels, order));
         let format = format.unwrap_or_default().until(this_year());
         let mut unread: BTreeMap<&String, Vec<usize>> = BTreeMap::new();
+        let mut doubted: BTreeMap<&String, Vec<usize>> = BTreeMap::new();
         let numbers = |name: &String| {
             find(name).map(|it| (it, completion::decimal_mark(model, name, &it.labels)))
         };
@@ -178,6 +191,10 @@ impl Found {
 
         for row in 0..subjects.rows() {
             let Some(patient) = &patients[subjects.codes[row] as usize] else { continue };
+            if let Some(header) = doubts.of_row(table, row) {
+                doubted.entry(header).or_default().push(row);
+                continue;
+            }
             let text = |column: &Column| cell::text(column.cell(row)).trim().to_owned();
             let filled = |column: &Column| Some(text(column)).filter(|it| !cell::is_missing(it));
             let date = dates.and_then(filled).map(|date| day(&date, format));
@@ -185,6 +202,11 @@ impl Found {
             let mut read = Vec::new();
             for name in &named.code {
                 let Some(codes) = find(name).and_then(filled) else { continue };
+                let doubt = doubts.of_diagnoses(table, row);
+                if let Some(header) = doubt.or(is_hedged(&codes).then_some(name)) {
+                    doubted.entry(header).or_default().push(row);
+                    continue;
+                }
                 let codes = codes.split([',', ';', '|', '+', '，', '；', '、']);
                 let codes = codes.filter(|code| !code.trim().is_empty());
                 read.extend(codes.map(|code| (Some(name), Record::diagnosis(code, day))));
@@ -221,6 +243,15 @@ impl Found {
         for (header, mut rows) in unread {
             rows.dedup();
             self.report.cells(&table.name, header, &rows, &phrase!("not understood", "无法识别"));
+        }
+        self.doubted += BTreeSet::from_iter(doubted.values().flatten()).len();
+        let problem = phrase!(
+            "suspected, taken back or of unknown status; not signed",
+            "疑似、已撤销或状态不明，未予签署"
+        );
+        for (header, mut rows) in doubted {
+            rows.dedup();
+            self.report.cells(&table.name, header, &rows, &problem);
         }
     }
 }

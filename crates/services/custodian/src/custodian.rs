@@ -91,6 +91,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         remove_leftovers(folder)?;
         let custodian = Custodian::attach(settings, ledger, vault, interrupt)?;
         for dataset in &custodian.settings.datasets {
+            custodian.protect_copies(dataset)?;
             if let Some((_, _, schema)) = custodian.store.versions(dataset.label)?.last() {
                 crate::versions::note_beside_key(dataset, schema);
             }
@@ -140,6 +141,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub fn add_dataset(&mut self, dataset: DatasetSettings) -> Result<(), CustodianError> {
         let id = DatasetId::derive(self.ledger.chain(), self.ledger.organisation(), dataset.label);
         self.datasets.insert(id, (dataset.clone(), read_key(&dataset.key)?));
+        self.protect_copies(&dataset)?;
         self.settings.datasets.push(dataset);
         Ok(())
     }
@@ -177,7 +179,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// The path of a version's copy.
     pub(crate) fn copy(&self, settings: &DatasetSettings, version: u64) -> PathBuf {
-        self.settings.folder.join("sources").join(settings.label.as_str()).join(version.to_string())
+        self.copies_folder(settings).join(version.to_string())
     }
 
     /// The folder of a version of a release.

@@ -1,6 +1,5 @@
 //! Datasets in databases: queries run once in each period, and their results are read like files.
 
-use std::fs::File;
 use std::io;
 use std::num::NonZeroU32;
 use std::path::Path;
@@ -10,6 +9,7 @@ use chrono::Local;
 use medveil_databases::{Database, DatabaseError, Limits, Query};
 use medveil_errors::Message;
 use medveil_ledger::Digest;
+use medveil_scratch::Storage;
 
 use crate::error::{JobError, file_fault};
 use crate::reason::Reason;
@@ -58,9 +58,7 @@ pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<Vec<Mess
             notes.push(loss.note());
         }
         let path = folder.join(format!("{}.parquet", query.name()));
-        let written = File::create_new(&path)
-            .and_then(|mut file| io::copy(&mut extract.parquet.open(), &mut file));
-        written.map_err(file_fault(&path))?;
+        Storage::Temporary.write(&path, extract.parquet.open()).map_err(file_fault(&path))?;
     }
     Ok(notes)
 }

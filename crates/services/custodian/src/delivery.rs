@@ -3,7 +3,9 @@
 //! The audit log has the digest of a reason's name. Explanations are fixed, so they hold no patient
 //! data; the details stay in the owner's log.
 
-use medveil_ledger::{Digest, ReleaseId, Text};
+use std::collections::BTreeSet;
+
+use medveil_ledger::{DatasetId, Digest, ReleaseId, Text};
 
 use crate::custodian::reason_digest;
 use crate::selection::refusal;
@@ -38,12 +40,14 @@ impl Obstacle {
 }
 
 /// The numbers of releases that a custodian owes under grants in force.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Backlog {
     /// Those that it will try again.
     pub waiting: u64,
     /// Those that it has given up.
     pub failed: u64,
+    /// The datasets whose source dictionary a waiting release needs confirmed.
+    pub unconfirmed: BTreeSet<DatasetId>,
 }
 
 const WAITING: &[(&str, Text)] = &[

@@ -185,8 +185,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             // A table whose rows reach no patient would stop all releases.
             checked?;
         }
+        let storage = self.storage(settings)?;
         // Tables in parts have no order of their own.
-        if fault.is_none() && (is_converted || is_noisy) && record_order::restore(old, new)? {
+        if fault.is_none()
+            && (is_converted || is_noisy)
+            && record_order::restore(old, new, &storage)?
+        {
             (fingerprint, schema) = self.inspect(id, settings, version)?;
             new_files = SchemaFile::parse(&schema).unwrap_or_default();
             comparison.changes.reordered = false;

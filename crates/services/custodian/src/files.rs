@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::study::MasterKey;
+use medveil_run::copies;
 
 use crate::error::{CustodianError, file_fault};
 
@@ -11,11 +12,13 @@ pub(crate) fn private_file(folder: &Path) -> PathBuf {
     folder.join("custodian.sqlite")
 }
 
-/// Reads the key of a dataset.
+/// Reads the key of a dataset, and so unlocks its copies.
 pub(crate) fn read_key(path: &Path) -> Result<MasterKey, CustodianError> {
     let file = zeroize::Zeroizing::new(std::fs::read(path).map_err(file_fault(path))?);
-    MasterKey::read(&file)
-        .map_err(|error| CustodianError::Key { path: path.display().to_string(), error })
+    let key = MasterKey::read(&file)
+        .map_err(|error| CustodianError::Key { path: path.display().to_string(), error })?;
+    copies::storage(&key);
+    Ok(key)
 }
 
 /// Makes a folder that only its owner can read.

@@ -103,6 +103,8 @@ mod comparison;
 mod completion;
 mod confirmed_schema;
 mod conversion;
+mod copies;
+mod credential_doubts;
 pub mod credential_records;
 mod custodian;
 mod database_source;

@@ -6,13 +6,13 @@
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use medveil_errors::Message;
 use medveil_ledger::{Digest, Slug};
 use medveil_run::{Source, is_data, is_named_as_image, table_of_part};
+use medveil_scratch::Storage;
 use medveil_vault::store::{Address, Bucket, Buckets, Found, StoreError};
 use tokio::runtime::Runtime;
 
@@ -295,10 +295,11 @@ impl LiveSources {
         for object in objects {
             let path = folder.join(&object.name);
             make_private(path.parent().unwrap_or(folder))?;
-            let mut file = File::create(&path).map_err(file_fault(&path))?;
+            let mut file = Storage::Temporary.create(&path).map_err(file_fault(&path))?;
             let (runtime, bucket) = self.bucket(label, address, buckets)?;
             let copied = runtime.block_on(bucket.copy(object, &mut file));
             copied.map_err(|error| fault(address, &path, error))?;
+            file.finish().map_err(file_fault(&path))?;
         }
         // Each object is whole. They belong together if the listing is still the same.
         let after = self.list_bucket(label, address, buckets)?;

@@ -2,23 +2,115 @@
 
 use std::path::Path;
 
-use medveil_errors::Message;
-use medveil_ledger::Slug;
+use medveil_deid_core::job::Job;
+use medveil_errors::{Message, phrase};
+use medveil_ledger::{Digest, Slug};
+use medveil_run::{Loss, Source, lost_images};
+use medveil_scratch::Content;
 use medveil_words::Language;
 use rusqlite::{OptionalExtension as _, params};
 
+use crate::confirmed_schema::ConfirmedSchema;
 use crate::error::{JobError, file_fault};
+use crate::reason::Reason;
+use crate::records::images::MAX_IMAGE;
+use crate::settings::Settings;
+use crate::source_fault::SourceFault;
 use crate::store::{Store, StoreError, integer};
+use crate::versions::reading_tables;
 
 /// The file in a release that lists them. Its extension is not that of data.
 pub const LOSSES: &str = "delivery-losses.lst";
 
-/// A version without a row has the records of the one before, and so its losses.
+/// A version without a row has the records of the one before, and so its losses. The images that
+/// `dataset accept` has covered are known by digests, since their names may name patients.
 pub(crate) const TABLE: &str = "
     CREATE TABLE IF NOT EXISTS version_losses (
         label TEXT NOT NULL, version INTEGER NOT NULL, lines TEXT NOT NULL,
         PRIMARY KEY (label, version)
-    );";
+    );
+    CREATE TABLE IF NOT EXISTS accepted_losses (loss TEXT PRIMARY KEY) WITHOUT ROWID;";
+
+/// The images of a source that cannot be read.
+#[derive(Default)]
+pub(crate) struct LostImages {
+    count: usize,
+    /// Those that nobody has accepted.
+    open: Vec<Loss>,
+}
+
+impl LostImages {
+    /// A loss is accepted if the dataset's dictionary says so, or if `before`, the copy of the
+    /// latest version, has it already.
+    pub(crate) fn find(
+        (folder, sources): (&Path, &[Source]),
+        before: Option<&Path>,
+        label: Slug,
+        settings: &Settings,
+    ) -> Result<LostImages, Reason> {
+        if sources.iter().all(|source| source.images().is_empty()) {
+            return Ok(LostImages::default());
+        }
+        let job = Job { memory: MAX_IMAGE, ..reading_tables(settings) };
+        // The error would name a file, and the names of images often name patients.
+        let unopened = |_| Reason::Source { fault: "an image cannot be opened".into() };
+        let mut open = lost_images(folder, sources, &job).map_err(unopened)?;
+        let (count, dictionary) = (open.len(), ConfirmedSchema::read(&settings.plans, label)?);
+        let is_old = |loss: &Loss| {
+            let copy = before.and_then(|before| Content::open(before.join(&loss.file)).ok());
+            copy.is_some_and(|copy| copy.size().is_ok_and(|size| size == loss.bytes))
+        };
+        open.retain(|loss| !dictionary.accepts(loss) && !is_old(loss));
+        Ok(LostImages { count, open })
+    }
+
+    /// Closes the losses that the steward has accepted earlier, or does now with the details of
+    /// their fault. They must stay closed, since the source shows them at every reading.
+    pub(crate) fn settle(
+        &mut self,
+        store: &Store,
+        label: Slug,
+        accepted: Option<&str>,
+    ) -> Result<(), StoreError> {
+        let digest = |loss: &Loss| {
+            let parts =
+                [label.as_str().as_bytes(), loss.file.as_bytes(), &loss.bytes.to_be_bytes()];
+            Digest::of("medveil/accepted-loss/1", &parts).to_string()
+        };
+        for loss in std::mem::take(&mut self.open) {
+            let sql = "SELECT 1 FROM accepted_losses WHERE loss = ?1";
+            if store.db.query_row(sql, [digest(&loss)], |_| Ok(())).optional()?.is_none() {
+                self.open.push(loss);
+            }
+        }
+
+        if self.fault().is_some_and(|fault| accepted == Some(&fault.details)) {
+            for loss in std::mem::take(&mut self.open) {
+                store.db.execute(
+                    "INSERT OR IGNORE INTO accepted_losses VALUES (?1)",
+                    [digest(&loss)],
+                )?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Why the export waits. Only the details, which are for the steward, name the files.
+    pub(crate) fn fault(&self) -> Option<SourceFault> {
+        let line = |loss: &Loss| {
+            format!("{}, {} bytes: {}", loss.file.escape_debug(), loss.bytes, loss.cause)
+        };
+        let files: Vec<String> = self.open.iter().map(line).collect();
+        let finding = format!("unreadable images: {}", files.len());
+        (!files.is_empty()).then(|| SourceFault::incomplete(&finding, &files.join("; ")))
+    }
+
+    /// The line for recipients.
+    pub(crate) fn message(&self) -> Option<Message> {
+        let count = self.count;
+        (count > 0).then(|| phrase!("unreadable images: {count}", "无法读取的图像：{count} 幅"))
+    }
+}
 
 impl Store {
     /// Notes the losses of the reading that may become this version.

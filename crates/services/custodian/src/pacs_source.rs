@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_dicomweb::{Pacs, PacsError};
 use medveil_ledger::Digest;
+use medveil_scratch::Storage;
 
 use crate::database_source::period;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -29,6 +30,7 @@ pub(crate) fn retrieve(
     let fault = |error| fault(source, folder, error);
     let never = AtomicBool::new(false);
     let pacs = Pacs::open(&source.address, MAX_IMAGE as u64, &never).map_err(fault)?;
+    let pacs = pacs.with_storage(Storage::Temporary);
     let studies = pacs.studies().map_err(fault)?;
     if studies.is_empty() {
         let fault = format!("{}: the search finds no study", source.address);
@@ -40,10 +42,7 @@ pub(crate) fn retrieve(
         let known = before.and_then(|before| std::fs::read_dir(before.join(study.folder())).ok());
         let known: Vec<_> = known.into_iter().flatten().flatten().collect();
         if known.is_empty() || Some(known.len() as u64) != study.images() {
-            for file in pacs.retrieve(&study, &to).map_err(fault)?.withheld {
-                let (pacs, study) = (&source.address, study.folder());
-                tracing::warn!(%pacs, study, file, "an image without a DICOM header is withheld");
-            }
+            pacs.retrieve(&study, &to).map_err(fault)?;
             continue;
         }
         for image in known {

@@ -7,6 +7,7 @@ use std::borrow::Cow;
 use std::fs::{self, File};
 
 use medveil_run::formats::Extent;
+use medveil_scratch::Storage;
 
 use crate::changes::{Snapshot, file_at, has_lines, match_records, record_digests};
 use crate::comparison::same_bytes;
@@ -16,7 +17,11 @@ use crate::records::{Records, write_opened};
 use crate::source::Dataset;
 
 /// Rewrites the files of `new` whose records have moved. Returns whether there were any.
-pub(crate) fn restore(old: Snapshot<'_>, new: Snapshot<'_>) -> Result<bool, JobError> {
+pub(crate) fn restore(
+    old: Snapshot<'_>,
+    new: Snapshot<'_>,
+    storage: &Storage,
+) -> Result<bool, JobError> {
     let mut has_rewritten = false;
     for file in new.schema {
         let path = new.folder.join(&file.path);
@@ -37,7 +42,7 @@ pub(crate) fn restore(old: Snapshot<'_>, new: Snapshot<'_>) -> Result<bool, JobE
         records.each(|_, record| all.push(record.to_vec()))?;
         let whole = whole_lines(&records, &all);
         let ordered: Vec<&[u8]> = order.iter().map(|number| &*whole[*number]).collect();
-        write_opened(records.layout, records.header(), &ordered, &partial)
+        write_opened(records.layout, records.header(), &ordered, &partial, storage)
             .map_err(|fault| Reason::Source { fault: format!("{}: {fault}", file.path) })?;
         File::open(&partial).and_then(|file| file.sync_all()).map_err(file_fault(&partial))?;
         fs::rename(&partial, &path).map_err(file_fault(&path))?;

@@ -10,6 +10,7 @@ use medveil_deid_core::study::{Prf, Suite};
 use medveil_dicom::Image;
 use medveil_run::formats::RecordIndex;
 pub(crate) use medveil_run::formats::{MAX_RECORD, images};
+use medveil_scratch::Storage;
 
 use crate::layout::Layout;
 use crate::reason::Reason;
@@ -61,8 +62,13 @@ impl Records {
 
     /// Writes a file with only these records. There must be at least one, and the numbers must
     /// increase.
-    pub(crate) fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), Reason> {
-        self.index.write_part(chosen, to).map_err(|fault| self.fault(fault))
+    pub(crate) fn write_part(
+        &self,
+        chosen: &[u64],
+        to: &Path,
+        storage: &Storage,
+    ) -> Result<(), Reason> {
+        self.index.write_part(chosen, to, storage).map_err(|fault| self.fault(fault))
     }
 
     /// The patient of each record. In a table, `column` names them.
@@ -151,8 +157,9 @@ pub(crate) fn write_opened(
     header: Option<&[u8]>,
     records: &[&[u8]],
     to: &Path,
+    storage: &Storage,
 ) -> Result<(), String> {
-    layout.access().write_opened(layout, header, records, to)
+    layout.access().write_opened(layout, header, records, to, storage)
 }
 
 #[cfg(test)]
@@ -178,8 +185,8 @@ mod tests {
 
     fn part(home: &tempfile::TempDir, records: &Records, chosen: &[u64]) -> Vec<u8> {
         let to = home.path().join("part");
-        records.write_part(chosen, &to).unwrap();
-        fs::read(to).unwrap()
+        records.write_part(chosen, &to, &Storage::Temporary).unwrap();
+        medveil_scratch::read(to).unwrap()
     }
 
     fn of(text: &str) -> Option<String> {
@@ -213,7 +220,8 @@ mod tests {
         let rows: Vec<&[u8]> = rows.iter().map(Vec::as_slice).collect();
         let home = tempfile::tempdir().unwrap();
         let path = home.path().join("t.parquet");
-        write_opened(layout("parquet (zstd)"), Some(&header), &rows, &path).unwrap();
+        write_opened(layout("parquet (zstd)"), Some(&header), &rows, &path, &Storage::Plain)
+            .unwrap();
         let records = Records::read(&path, "t.parquet", layout("parquet (zstd)")).unwrap();
         assert_eq!((records.len(), records.header()), (4, Some(header.as_slice())));
         assert_eq!(records.patients("id").unwrap(), [of("P1"), None, of("P1"), of("P2")]);

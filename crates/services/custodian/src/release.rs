@@ -32,7 +32,6 @@ use medveil_table::LocalRecoding;
 use crate::amendments::Checked;
 use crate::case::{began_as_agreed, plan_for};
 use crate::classes::scope::Scope;
-use crate::confirmed_schema::require_confirmed;
 use crate::custodian::Custodian;
 use crate::eligibility::includes_everyone;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -85,6 +84,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         loop {
             let mut progress = Progress::of(job)?;
             let posted = latest::<Release>(&self.ledger, &id)?;
+            let delivered = posted.as_ref().map(|posted| posted.value.figures.dataset_version);
             if let Some(posted) = posted.filter(|posted| posted.version >= job.version) {
                 // After a restore, the posted version may be another attempt. It is then rebuilt.
                 if progress.has_made(&posted.value.figures) {
@@ -109,6 +109,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 self.save_progress(job, &progress, Point::Picked)?;
                 continue;
             };
+
+            // A release that was begun before an upgrade may rest on an unconfirmed version.
+            let source = (progress.dataset, cohort.dataset_version);
+            let is_new = delivered != Some(cohort.dataset_version);
+            if is_new && !progress.handed_in && self.makes_draft(&grant, source)? {
+                self.restart(job, &mut progress)?;
+                continue;
+            }
             let Some(mut figures) = progress.figures.clone() else {
                 let since = Instant::now();
                 remove(&self.release_folder(id, job.version))?;
@@ -315,7 +323,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let source = (progress.dataset, cohort.dataset_version);
         let (settings, _) = self.dataset(progress.dataset)?;
         let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
-        require_confirmed(plan, &dataset.schema)?;
         let Checked { amendments, open_questions, identifiers, emptied_durations } =
             self.amend((progress.request, version), source, &mut dataset, plan)?;
         let patients = RecordPatients::read(&dataset, &settings.patient)?;

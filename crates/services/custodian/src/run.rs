@@ -19,6 +19,7 @@ use medveil_ledger::{Digest, ReleaseId, Slug};
 use medveil_report::{FileReport, Report, unmet_needs};
 use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Settled};
 use medveil_schema::{Identifiers, Lookups};
+use medveil_scratch::Storage;
 use medveil_table::register::FROZEN_LABEL;
 use medveil_table::{Hints, Job};
 use serde::{Deserialize, Serialize};
@@ -251,7 +252,7 @@ fn write_input(
         std::fs::create_dir_all(path.parent().unwrap_or(to)).map_err(failed)?;
         let mut listed = Vec::with_capacity(given.len() as usize);
         listed.extend(given.iter());
-        records.write_part(&listed, &path)?;
+        records.write_part(&listed, &path, &Storage::Temporary)?;
         let given = Arc::new(given);
         if !records.layout.format().is_folder() {
             // The run takes the positions from the set. One of them still marks the file as a part.

@@ -22,6 +22,7 @@ use crate::files::{make_private, private_file};
 use crate::keys::dataset_study;
 use crate::layout::{Layout, SchemaFile};
 use crate::live_source::LiveSources;
+use crate::losses::LostImages;
 use crate::persons::{self, Declaration, MappedSource, Roster};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
@@ -151,7 +152,7 @@ pub fn latest_copy(settings: &Settings, label: Slug) -> Option<PathBuf> {
     let numbered = copies
         .flatten()
         .filter_map(|copy| Some((copy.file_name().to_str()?.parse::<u64>().ok()?, copy.path())));
-    numbered.max().map(|(_, path)| path)
+    numbered.max().map(|(_, path)| path).inspect(|path| medveil_run::copies::unlock(path))
 }
 
 /// Lets the custodian register an export despite its `fault`, as [`registration`] gives it. Returns
@@ -192,12 +193,20 @@ fn read(
     }
     let input = tables.as_ref().map_or(input, |tables| tables.path().to_owned());
     let (sources, scratch) = (&live(&input)?, work.path());
-    let converted = Conversion { dataset, input: &input, sources, scratch }.all()?;
+    // Once the node has taken the dataset, its exports wait for `dataset accept` instead.
+    let is_new = !settings.folder.join("sources").join(dataset.label.as_str()).exists();
+    let images = is_new.then(|| LostImages::find((&input, sources), None, dataset.label, settings));
+    if let Some(fault) = images.transpose()?.and_then(|images| images.fault()) {
+        let advice = "repair them, or accept their loss with `medveil review --accept-loss`";
+        return Err(Reason::Source { fault: format!("{}; {advice}", fault.details) }.into());
+    }
+    let dictionary = &crate::confirmed_schema::read_dictionary(&settings.plans, dataset.label)?;
+    let converted = Conversion { dataset, input: &input, sources, dictionary, scratch }.all()?;
     let input = converted.as_ref().map_or(input, |converted| converted.path().to_owned());
     let (inputs, job) = (std::slice::from_ref(&input), reading(&input, settings)?);
     // The leaves are discarded, so any key will do.
     let study = dataset_study(&MasterKey::from_bytes([0; 32]), dataset.label, dataset.hashes);
-    let found = fingerprint(inputs, &study, &job).map_err(unreadable)?;
+    let found = fingerprint(inputs, dictionary, &study, &job).map_err(unreadable)?;
     let inferred = found.schema(inputs, None, &job).map_err(unreadable)?;
     let corrections = Corrections::read(&settings.plans, dataset.label)?;
     let inferred = SchemaFile::parse(&corrections.apply(&inferred)?).unwrap_or_default();

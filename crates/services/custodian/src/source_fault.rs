@@ -1,9 +1,10 @@
 //! The reasons why the latest export of a source is not in use.
 
 use std::collections::BTreeSet;
-use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
+
+use medveil_scratch::Content;
 
 use crate::changes::{Snapshot, TableSize, display_name, file_at, has_lines};
 use crate::classes::columns::classify;
@@ -46,6 +47,12 @@ impl SourceFault {
     /// Whether the export is readable, and only a new one or the steward ends the fault.
     pub(crate) fn waits_for_steward(&self) -> bool {
         [INCOMPLETE, UNCLASSIFIED, RENUMBERED, NOISE].contains(&self.name)
+    }
+
+    /// The fault of an export that has lost something. Only the steward sees the `names`.
+    pub(crate) fn incomplete(finding: &str, names: &str) -> Self {
+        let message = format!("the export waits for the steward: {finding}");
+        SourceFault { name: INCOMPLETE, details: format!("{message} ({names})"), message }
     }
 
     /// The reasons for which a readable export waits for the steward, if there are any.
@@ -107,7 +114,7 @@ fn is_cut_off(old: Snapshot<'_>, new: Snapshot<'_>, file: &SchemaFile) -> bool {
 
 fn ends_with_line_break(path: &Path) -> bool {
     let mut last = [0];
-    let read = File::open(path).and_then(|mut file| {
+    let read = Content::open(path).and_then(|mut file| {
         file.seek(SeekFrom::End(-1))?;
         file.read_exact(&mut last)
     });

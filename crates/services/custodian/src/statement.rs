@@ -104,17 +104,16 @@ pub(crate) fn worst_case(
     plan: &Plan,
     scope: Scope<'_>,
 ) -> Statement {
-    let (mut is_draft, mut keeps_identifiers) = (false, false);
+    let mut keeps_identifiers = false;
     for file in scope.schema.iter().filter(|file| scope.covers_file(file) != Some(false)) {
         let kinds = file.kinds();
         for column in planned(file, plan, scope).columns {
             let class = kinds.get(column.name.as_str()).copied().flatten().map(Kind::class);
-            is_draft |= column.unconfirmed;
             keeps_identifiers |=
                 column.treatment == Treatment::Unchanged && class == Some(Class::DirectIdentifier);
         }
     }
-    let mut statement = blur(Statement::worst_case(plan, is_draft), patients);
+    let mut statement = blur(Statement::worst_case(plan), patients);
     statement.conclusion.keeps_identifiers = keeps_identifiers;
     let limit = match statement.conclusion.limit {
         _ if keeps_identifiers => 1.0,
@@ -131,9 +130,7 @@ pub(crate) fn bound(statement: &mut Statement, limit: f64, plan: &Plan, scope: S
     let conclusion = &mut statement.conclusion;
     for grade in &mut conclusion.grades {
         let [guess, certain, highest, exposed] = [1.0; 4];
-        let lower_guess = grade.lower_guess.and(Some(1.0));
-        *grade =
-            Grade { guess, lower_guess, certain, highest, exposed, interval: [0.0, 1.0], ..*grade };
+        *grade = Grade { guess, certain, highest, exposed, interval: [0.0, 1.0], ..*grade };
     }
     conclusion.usefulness.clear();
     let is_public = plan.head.release_model == ReleaseModel::Public;
@@ -143,12 +140,6 @@ pub(crate) fn bound(statement: &mut Statement, limit: f64, plan: &Plan, scope: S
     let contents: Vec<_> = files.map(|file| planned(file, plan, scope)).collect();
     let others = contents.iter().filter(|entry| !entry.is_table);
     conclusion.not_measured = others.flat_map(|entry| entry.files.clone()).collect();
-    if let Some(draft) = &mut conclusion.draft {
-        let columns = contents.iter().flat_map(|entry| &entry.columns);
-        draft.columns = columns.filter(|column| column.unconfirmed).count();
-        let models = scope.schema.iter().filter_map(|file| file.model());
-        draft.tables = models.filter(|model| model.confirmed_by.is_none()).count();
-    }
     statement.manifest.contents = contents;
     cap_assumed(statement, limit);
 }
@@ -177,7 +168,7 @@ fn planned(file: &SchemaFile, plan: &Plan, scope: Scope<'_>) -> ManifestEntry {
         let mut entry = entry.cloned().unwrap_or_default();
         (entry.name, entry.kind) = (name.to_owned(), kinds.get(name).copied().flatten());
         let treatment = Treatment::from_action(action(plan, &file.path, &entry));
-        ManifestColumn::new(name.to_owned(), treatment, !entry.is_confirmed())
+        ManifestColumn::new(name.to_owned(), treatment, false)
     };
     let names = file.column_names().filter(|name| scope.covers_column(file, name));
     let is_table = file.layout().is_some_and(Layout::is_table);

@@ -10,6 +10,7 @@ use medveil_ledger::{
     RequestId,
 };
 
+use crate::confirmed_schema::UNCONFIRMED;
 use crate::custodian::{Custodian, Turn, reason_digest};
 use crate::delivery::{Backlog, Obstacle};
 use crate::error::{CustodianError, JobError};
@@ -89,10 +90,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub fn backlog(&self) -> Result<Backlog, CustodianError> {
         let mut backlog = Backlog::default();
         for job in self.store.jobs("WHERE kind = 'release' AND coalesce(ended, waits) <> 'done'")? {
-            let request = Progress::of(&job)?.request;
+            let Progress { request, dataset, .. } = Progress::of(&job)?;
             match self.grant(request) {
                 Ok(_) if job.ended.is_some() => backlog.failed += 1,
-                Ok(_) => backlog.waiting += 1,
+                Ok(_) => {
+                    backlog.waiting += 1;
+                    let needs_steward = job.waits.as_deref() == Some(UNCONFIRMED);
+                    backlog.unconfirmed.extend(needs_steward.then_some(dataset));
+                }
                 Err(JobError::Reason(_)) => {
                     backlog.failed += u64::from(self.grant_failed_recently(request)?);
                 }

@@ -4,7 +4,6 @@
 //! A source whose listing has changed is an [export](crate::exports), which may become the next
 //! version. A version that somebody else has registered is copied from the source, if it matches.
 
-use std::fs::File;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
@@ -24,7 +23,9 @@ use medveil_table::{Hints, Job};
 use crate::classes::corrections::Corrections;
 use crate::common_model;
 use crate::comparison::same_bytes;
+use crate::confirmed_schema::read_dictionary;
 use crate::conversion::{Conversion, is_partition};
+use crate::copies;
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::exports::{Export, acceptance, acceptance_file};
@@ -33,6 +34,7 @@ use crate::interrupt::{Interrupt, Point};
 use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, latest};
 use crate::live_source::{self, Listing};
+use crate::losses::LostImages;
 use crate::persons::MappedSource;
 use crate::reason::Reason;
 use crate::records::MAX_RECORD;
@@ -186,22 +188,37 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let base = self.store.versions(settings.label)?.pop();
         let folder = live_source::copy_folder(&self.settings.folder, settings.label);
         let before = base.as_ref().map(|(version, ..)| self.copy(settings, *version));
+        let is_locked = before.as_deref().is_some_and(copies::is_locked);
+        let before = before.filter(|_| !is_locked);
         let (buckets, before) = (&self.settings.buckets, before.as_deref());
-        let (mut sources, losses) =
+        let (mut sources, mut losses) =
             self.live_sources.files(settings, listing, buckets, before, &folder)?;
-        // This reading becomes the next version, or the copy of one that is already registered.
         let latest = registered.as_ref().map_or(0, |registered| registered.version);
         let copied = base.as_ref().map_or(0, |(copied, ..)| *copied);
+        let mut input = settings.path.local().unwrap_or(&folder);
+
+        // A version that is already registered must be copied as it is, with all its losses.
+        let mut images =
+            LostImages::find((input, &sources), before, settings.label, &self.settings)?;
+        images.settle(&self.store, settings.label, accepted)?;
+        let fault = images.fault();
+        if fault.is_some() && copied == latest {
+            return Ok(fault);
+        }
+        losses.extend(images.message());
+
+        // This reading becomes the next version, or the copy of one that is already registered.
         for version in [latest, latest + 1].into_iter().filter(|version| *version > copied) {
             self.store.set_losses(settings.label, version, &losses)?;
         }
 
-        let mut input = settings.path.local().unwrap_or(&folder);
         let scratch = &self.settings.folder.clone();
+        let dictionary = &read_dictionary(&self.settings.plans, settings.label)?;
         let (tables, mapped);
         if let Some(mapping) = mapping {
             // The mapped tables are new, so the source itself must show that its export has ended.
-            let original = Conversion { dataset: settings, input, sources: &sources, scratch };
+            let original =
+                Conversion { dataset: settings, input, sources: &sources, dictionary, scratch };
             let listed = live_source::sources_text(&sources);
             let check = || base.as_ref().map_or(Ok(()), |_| self.check_quiet(&original, &listed));
             check()?;
@@ -211,13 +228,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.index_mapped_source((id, settings.label), (&source, &sources), accepted)?;
             (input, sources) = (tables.path(), live(tables.path())?);
         }
-        let source = &Conversion { dataset: settings, input, sources: &sources, scratch };
+        let source =
+            &Conversion { dataset: settings, input, sources: &sources, dictionary, scratch };
         let Some(registered) = &registered else {
             self.copy_converted(source, source.all()?.as_ref(), 1, None)?;
             return self.register(id, settings, 1).map(|()| None);
         };
+        // A copy under another key is of no use. It is kept, since that key may return.
+        let base = base.filter(|_| !is_locked);
         if base.as_ref().is_none_or(|(copied, ..)| *copied < registered.version) {
-            match self.adopt_source(id, source, registered) {
+            let adopted = match is_locked && copied == registered.version {
+                true => Err(Reason::SourceChanged { file: settings.label.to_string() }.into()),
+                false => self.adopt_source(id, source, registered),
+            };
+            match adopted {
                 Err(JobError::Reason(Reason::SourceChanged { .. })) if base.is_some() => {}
                 // Without any copy, the key may be the wrong one, so the steward must decide.
                 Err(JobError::Reason(changed @ Reason::SourceChanged { .. }))
@@ -306,8 +330,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(());
         }
         let (copy, scratch) = (self.copy(settings, version), &self.settings.folder.clone());
-        let source =
-            Conversion { dataset: settings, input: &copy, sources: &live(&copy)?, scratch };
+        let source = Conversion {
+            dataset: settings,
+            input: &copy,
+            sources: &live(&copy)?,
+            dictionary: &Default::default(),
+            scratch,
+        };
         let Some(converted) = source.all()? else { return Ok(()) };
         self.begin_derived_version(settings, version + 1)?;
         self.copy_converted(&source, Some(&converted), version + 1, Some(&copy))?;
@@ -378,6 +407,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let partial = to.with_extension("partial");
         remove(&partial)?;
         make_private(&partial)?;
+        let storage = self.storage(settings)?;
         let take = |from: &Path, name: &str| {
             let to = partial.join(name);
             // The folder of the copy is private, and with it all that is below.
@@ -387,12 +417,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             {
                 return images::link(&known, &to);
             }
-            match settings.path.local() {
-                Some(_) => std::fs::copy(from, &to).map(drop),
-                // These files were written for this purpose, and nobody changes them.
-                None => images::link(from, &to),
-            }?;
-            File::open(&to)?.sync_all()
+            storage.copy(from, &to)?.sync_all()
         };
         for source in sources.iter().filter(|source| !source.format.is_folder()) {
             take(&source.path, &source.name).map_err(source_file_fault(source))?;
@@ -513,6 +538,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             && let Some(registered) =
                 crate::ledger::version::<Registered>(&self.ledger, &id, version)?
         {
+            self.seal_copies(settings, &self.copy(settings, version))?;
             let fingerprint = &registered.value.fingerprint;
             let Some(schema) = self.matching_schema(id, settings, version, fingerprint)? else {
                 let label = settings.label;
@@ -546,7 +572,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (_, study) = self.dataset(id)?;
         let inputs = [self.copy(settings, version)];
         let job = reading(&inputs[0], &self.settings)?;
-        let found = fingerprint(&inputs, &study, &job).map_err(unreadable)?;
+        let dictionary = read_dictionary(&self.settings.plans, settings.label)?;
+        let found = fingerprint(&inputs, &dictionary, &study, &job).map_err(unreadable)?;
         let default = if found.has_direct_identifiers() { 4 } else { 3 };
         let level = settings.level.or(Level::new(default)).expect("3 and 4 are levels");
         let schema = found.schema(&inputs, Some(&settings.patient), &job).map_err(unreadable)?;
@@ -575,7 +602,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (_, study) = self.dataset(id)?;
         let inputs = [self.copy(settings, version)];
         let job = reading(&inputs[0], &self.settings)?;
-        let found = fingerprint(&inputs, &study, &job).map_err(unreadable)?;
+        let dictionary = read_dictionary(&self.settings.plans, settings.label)?;
+        let found = fingerprint(&inputs, &dictionary, &study, &job).map_err(unreadable)?;
         if found.root != registered.root.0 {
             return Err(Reason::SourceChanged { file: settings.label.to_string() }.into());
         }

@@ -71,8 +71,7 @@ pub struct Settings {
     /// encrypted.
     #[serde(default)]
     pub tls: Option<Tls>,
-    /// Read access to the ledger over HTTP. A folder of version 0.1 has no such section, and lets
-    /// everybody read.
+    /// Read access to the ledger over HTTP. Without this section, readers must sign in.
     #[serde(default)]
     pub api: Api,
     /// Early warning. Without this section, regulators' nodes watch with the built-in rules.
@@ -137,24 +136,17 @@ pub struct Tls {
 }
 
 /// The settings for read access to the ledger over HTTP.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct Api {
     /// Whether everybody who reaches the address may read everything. Otherwise, holders of the
-    /// operator token do, and others sign in. New folders say `false`; older ones say nothing and
-    /// stay open, so that their clients keep working.
+    /// operator token do, and others sign in.
     pub open: bool,
     /// Whether local requests may read everything without the operator token. By default they
     /// may not.
     pub trust_loopback: Option<bool>,
     /// The identity provider with which staff sign in.
     pub(crate) oidc: Option<OidcSettings>,
-}
-
-impl Default for Api {
-    fn default() -> Self {
-        Self { open: true, trust_loopback: None, oidc: None }
-    }
 }
 
 /// The settings of the log, which is written to standard error.
@@ -546,6 +538,16 @@ mod tests {
     fn a_stored_file_may_have_the_line_on_source_addresses() {
         let stored = format!("any-source-address = true\n{}", first());
         assert_eq!(parse(&stored).unwrap().listen, parse(&first()).unwrap().listen);
+    }
+
+    #[test]
+    fn a_node_is_open_only_if_its_settings_say_so() {
+        let section = "[api]\nopen = false\n";
+        assert!(first().contains(section));
+        let is_open = |instead| parse(&first().replace(section, instead)).unwrap().api.open;
+        assert!(!is_open(""));
+        assert!(!is_open("[api]\ntrust-loopback = true\n"));
+        assert!(is_open("[api]\nopen = true\n"));
     }
 
     #[test]

@@ -12,6 +12,7 @@
 //!   keys/custodian.next.key  the account's next key, used once it is on the ledger
 //!   keys/custody/            the node's custody key and share, written by the node: keep a copy
 //!   keys/administrator.key   signs for the organisation; the node does not read it
+//!   keys/recovery.pub        the public keys to which backups are encrypted
 //!   node-records/            consents, holds and all else that the ledger cannot rebuild
 //!   data/                    the chain and shards; written only by the node
 //! ```
@@ -29,7 +30,7 @@ use medveil_ledger::{AccountId, ChainId, Genesis, OrganisationId, PublicKey};
 use medveil_vault::store::MemberStore;
 
 use crate::{
-    AccountKey, Agent, OperatorToken, Rules, backup_history,
+    AccountKey, Agent, OperatorToken, Rules, backup,
     config::{Api, Bounded, Settings},
     custody, disk_check,
     files::create_private,
@@ -56,7 +57,7 @@ impl Folder {
 
     /// Files that may be written to `data` before the marker.
     const BEFORE_MARKER: &[&str] =
-        &["lock", "control.sock", OperatorToken::FILE, disk_check::FILE, backup_history::FILE];
+        &["lock", "control.sock", OperatorToken::FILE, disk_check::FILE, backup::history::FILE];
 
     /// The folder at `root`, which need not exist yet.
     pub fn new(root: impl Into<PathBuf>) -> Self {
@@ -184,7 +185,7 @@ impl Folder {
         let chain = genesis.chain_id();
         let custodian = settings.custodian.map(|named| self.custodian(chain, named)).transpose()?;
         let lock = self.lock()?;
-        crate::backup::remove_staged_snapshots(&self.data());
+        backup::remove_staged_snapshots(&self.data());
         self.check_disk()?;
         self.claim(&Marker::new(chain, key.public()))?;
         self.separate_records()?;
@@ -683,7 +684,7 @@ mod tests {
         assert_eq!(folder.restore(&file, NOW).unwrap_err().name(), "node.snapshot");
         assert!(!folder.restored_snapshot().exists());
         std::fs::create_dir(folder.data().join("custody")).unwrap();
-        for name in [backup_history::FILE, "notified-mail.json"] {
+        for name in [backup::history::FILE, "notified-mail.json"] {
             std::fs::write(folder.data().join(name), "").unwrap();
         }
         assert_eq!(folder.restore(&file, NOW).unwrap_err().name(), "node.snapshot");
@@ -705,10 +706,13 @@ mod tests {
         let (parent, folder) = network();
         drop(folder.open(NOW).unwrap());
         let backup = parent.path().join("monday");
+        let key = parent.path().join("recovery.key");
+        folder.add_recovery_key(&key).unwrap();
         folder.backup(&backup).unwrap();
         let restored = Folder::new(parent.path().join("restored"));
-        restored.restore_backup(&backup, None, NOW).unwrap();
-        let history = backup_history::read(&restored.data()).unwrap();
-        assert!(history.len() == 1 && history[0].is_complete());
+        let options = backup::RestoreOptions { key: Some(&key), snapshot: None };
+        restored.restore_backup(&backup, options, NOW).unwrap();
+        let history = backup::history::read(&restored.data()).unwrap();
+        assert!(history.len() == 1 && history[0].is_complete() && history[0].has_recovery_key);
     }
 }

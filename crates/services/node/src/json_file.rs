@@ -29,6 +29,10 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path, known: u64) -> Result<Optio
 }
 
 pub(crate) fn write(path: &Path, format: u64, content: impl Serialize) -> Result<(), Refusal> {
-    let bytes = serde_json::to_vec_pretty(&Versioned { format, content }).map_err(io::Error::from);
+    let bytes = encode(format, content);
     bytes.and_then(|bytes| replace(path, &bytes)).map_err(|error| Refusal::file(path, error))
+}
+
+pub(crate) fn encode(format: u64, content: impl Serialize) -> io::Result<Vec<u8>> {
+    Ok(serde_json::to_vec_pretty(&Versioned { format, content })?)
 }

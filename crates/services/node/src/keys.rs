@@ -60,6 +60,11 @@ impl KeyFile {
         self.0.holder_seed(hospital)
     }
 
+    /// See [`keys::KeyFile::expose_backup_secret`].
+    pub(crate) fn expose_backup_secret(&self) -> Option<&[u8; 32]> {
+        self.0.expose_backup_secret()
+    }
+
     /// The key that votes and connects; `None` for a key of another kind.
     pub fn node_key(&self) -> Option<NodeKey> {
         self.0.expose_node_seed().map(|seed| NodeKey::from_seed(*seed))

@@ -34,10 +34,10 @@
 //! | [`readiness`], [`clock`] | whether the node follows the chain and has the right time |
 //! | `voting`, `open_challenges` | which validators vote; deadlines that keep the chain awake |
 //! | [`warnings`] | problems that will soon stop the node |
-//! | `backup`, [`Degraded`] | backups of a folder; losses that a restore has left |
+//! | [`backup`], [`Degraded`] | backups of a folder; losses that a restore has left |
 //! | [`status`], [`control`] | reports of the node; commands from its own machine |
 //! | [`OperatorToken`] | how local programs prove themselves to the HTTP API |
-//! | [`cases`], `backup_history`, `json_file` | incident statements; past backups; their files |
+//! | [`cases`], `json_file` | incident statements; their files |
 //! | [`alerts`] | early warning of misuse |
 //! | `duties`, `notifications` | what waits for people; telling them by e-mail and webhook |
 //! | [`agent`] | the node's account, which acts on the ledger |
@@ -53,8 +53,7 @@ pub mod account_key;
 pub mod agent;
 pub mod alerts;
 mod attestations;
-mod backup;
-mod backup_history;
+pub mod backup;
 pub mod card;
 pub mod cases;
 pub mod clock;

@@ -5,7 +5,8 @@ use std::time::Duration;
 use tokio::task::{AbortHandle, JoinHandle};
 
 use crate::{
-    Agent, Alerts, Custody, Node, Opened, Refusal, Stores, custodian, notifications::Channels,
+    Agent, Alerts, Custody, Node, Opened, Refusal, Stores, backup::administrators, custodian,
+    notifications::Channels,
 };
 
 /// The time limit for a service to end.
@@ -65,8 +66,15 @@ impl Services {
         };
         let channels = Channels::open(opened, node)?;
         let alerts = Alerts::start(opened, node)?;
+        let start_notifiers = |custody| {
+            let (organisation, data) = (opened.settings.organisation, opened.folder.data());
+            let mut tasks = channels.start(node, custody);
+            let follower = administrators::follow(node.clone(), organisation, data);
+            tasks.push(("administrators", tokio::spawn(follower)));
+            watched(tasks)
+        };
         let (Some(agent), Some(shards)) = (opened.agent(node), stores.shards) else {
-            let notifiers = watched(channels.start(node, None));
+            let notifiers = start_notifiers(None);
             return Ok(Self { alerts, notifiers, ..Self::default() });
         };
         let mut releases = opened.releases();
@@ -78,7 +86,7 @@ impl Services {
         tasks.push(("acting key", tokio::spawn(crate::agent::rotation::run(agent.clone()))));
         let folder = opened.folder.clone();
         tasks.push(("releases", custodian::start(folder, releases, &agent, &custody)));
-        let (tasks, notifiers) = (watched(tasks), watched(channels.start(node, Some(&custody))));
+        let (tasks, notifiers) = (watched(tasks), start_notifiers(Some(&custody)));
         Ok(Self { agent: Some(agent), custody: Some(custody), alerts, tasks, notifiers })
     }
 

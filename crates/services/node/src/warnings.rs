@@ -378,7 +378,7 @@ impl Monitor {
     }
 
     pub(crate) fn backlog(&self) -> Backlog {
-        self.seen().backlog
+        self.seen().backlog.clone()
     }
 
     pub(crate) fn set_backlog(&self, backlog: Backlog) {

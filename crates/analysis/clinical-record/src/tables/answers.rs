@@ -68,7 +68,7 @@ fn change(
     let mut tables = dictionary.tables().to_vec();
     let header = tables[table].columns[column].name.clone();
     edit(&mut tables[table], header);
-    Ok(Schema::new(tables))
+    Ok(dictionary.with_tables(tables))
 }
 
 fn find(dictionary: &Schema, id: &str) -> Result<(usize, usize), Message> {

@@ -105,7 +105,7 @@ pub fn row_type<'a>(model: &Table, cell: impl Fn(&str) -> Option<&'a str>) -> Op
 }
 
 /// What a cell means. A spreadsheet may have saved the code `4` as `4.0` or `4E+00`.
-pub(super) fn code_meaning(codes: &ClinicalCodes, text: &str) -> Option<CodeMeaning> {
+pub fn code_meaning(codes: &ClinicalCodes, text: &str) -> Option<CodeMeaning> {
     if let Some(meaning) = codes.get(text) {
         return Some(*meaning);
     }

@@ -28,7 +28,7 @@ use serde_json::Value;
 pub use self::answers::{set_codes, set_parent};
 use self::lineage::Family;
 pub use self::meaning::{
-    ParentLink, RowMeaning, declared_parents, inherited_roles, meanings, row_type,
+    ParentLink, RowMeaning, code_meaning, declared_parents, inherited_roles, meanings, row_type,
 };
 pub use self::preview::{PatientPreview, PreviewSection};
 use crate::ClinicalTime;

@@ -67,6 +67,11 @@ impl Study {
         })
     }
 
+    /// The tables that the researchers know, from the last load.
+    pub fn tables(&self) -> Result<Vec<Table>> {
+        Ok(self.state()?.tables)
+    }
+
     /// The delivery whose tables are stored.
     pub fn delivery(&self) -> Result<Option<Delivery>> {
         let state = self.state()?;

@@ -29,8 +29,10 @@ for member in a b c board; do "$medveil" node run --dir net/$member 2>$member.lo
 printf '["*"]\n"*" = ["conditions"]\n' >classes.toml
 for hospital in a b c; do
   eventually "$medveil" node status --dir net/$hospital
+  "$medveil" review data/hospital_$hospital.csv --schema $hospital-columns.toml --by Lin \
+    --set unanswered=keep --confirm all >/dev/null
   as $hospital dataset add data/hospital_$hospital.csv --label registry --dir net/$hospital \
-    --classes classes.toml
+    --schema $hospital-columns.toml --classes classes.toml
   "$medveil" account new --out $hospital.key --public-out $hospital.pub
   as $hospital account add --public-key $hospital.pub
 done

@@ -16,6 +16,7 @@ use medveil_deid_core::job::Job;
 use medveil_errors::{Coded as _, Message, message};
 use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::number::Mark;
+use medveil_scratch::Storage;
 
 use self::codes::Codes;
 pub(crate) use self::codes::Unmapped;
@@ -65,7 +66,8 @@ pub struct Mapped {
     pub other_numbers: IdentityNumbers,
 }
 
-/// Maps a source into the empty, private folder `out`. The tables still identify their patients.
+/// Maps a source into the empty, private folder `out`. The tables still identify their patients, so
+/// a working copy needs a `storage` that seals them.
 ///
 /// # Errors
 /// A file cannot be read or written, the mapping does not fit the source, or it loses more rows
@@ -74,10 +76,11 @@ pub fn map(
     inputs: &[PathBuf],
     mapping: &Mapping,
     out: &Path,
+    storage: &Storage,
     job: &Job<'_>,
 ) -> Result<Mapped, Message> {
     let terminology = Terminology::load(mapping, job)?;
-    let input = Input::open(inputs, mapping, out, job)?;
+    let input = Input::open(inputs, mapping, job)?;
     let mut vocabulary = Vocabulary::default();
     if let Some(folder) = &input.vocabulary {
         // A first pass finds the codes, so that only their concepts are held.
@@ -86,7 +89,7 @@ pub fn map(
         vocabulary = Vocabulary::load(folder, &wanted, job)?;
     }
     let Mapper { mut coverage, persons, accounts, .. } =
-        run(&input, mapping, (&terminology, &vocabulary), Some(out), job)?;
+        run(&input, mapping, (&terminology, &vocabulary), Some((out, storage)), job)?;
     let balance = Balance::new(accounts, mapping);
     if mapping.is_strict() {
         balance.check_accepted()?;
@@ -126,11 +129,10 @@ pub fn map(
 pub(crate) fn unmapped(
     inputs: &[PathBuf],
     mapping: &Mapping,
-    scratch: &Path,
     job: &Job<'_>,
 ) -> Result<Vec<(Domain, Unmapped)>, Message> {
     let (terminology, vocabulary) = (Terminology::load(mapping, job)?, Vocabulary::default());
-    let input = Input::open(inputs, mapping, scratch, job)?;
+    let input = Input::open(inputs, mapping, job)?;
     Ok(run(&input, mapping, (&terminology, &vocabulary), None, job)?.codes.into_unmapped())
 }
 
@@ -139,7 +141,7 @@ fn run<'a>(
     input: &Input,
     mapping: &Mapping,
     terms: (&'a Terminology, &'a Vocabulary),
-    out: Option<&Path>,
+    out: Option<(&Path, &Storage)>,
     job: &Job<'_>,
 ) -> Result<Mapper<'a>, Message> {
     let mut order = mapping.date_order.unwrap_or(job.hints.dates);
@@ -206,7 +208,7 @@ impl<'a> Mapper<'a> {
         &mut self,
         input: &Input,
         mapping: &Mapping,
-        out: Option<&Path>,
+        out: Option<(&Path, &Storage)>,
         job: &Job<'_>,
     ) -> Result<(), Message> {
         let mut accounts = input.accounts.clone();
@@ -246,7 +248,7 @@ impl Output {
         domain: Domain,
         readings: &[&Reading],
         input: &Input,
-        out: Option<&Path>,
+        out: Option<(&Path, &Storage)>,
     ) -> Result<Output, Message> {
         let is_read = |field| readings.iter().any(|reading| reading.fields.contains(&field));
         let has_answers = is_read(Field::ValueCode) && input.vocabulary.is_some();
@@ -256,7 +258,9 @@ impl Output {
             .unzip();
         let mut header: Vec<&str> = domain.columns();
         header.extend(names.iter().map(String::as_str));
-        let file = out.map(|out| CsvFile::create(&table_path(out, domain), &header)).transpose()?;
+        let file =
+            out.map(|(out, storage)| CsvFile::create(&table_path(out, domain), &header, storage));
+        let file = file.transpose()?;
         Ok(Output { file, counts: Counts::default(), details: Details::new(fields.into_iter()) })
     }
 

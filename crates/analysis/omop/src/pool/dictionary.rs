@@ -5,6 +5,7 @@ use std::path::Path;
 
 use medveil_errors::Message;
 use medveil_schema::Schema;
+use medveil_scratch::Storage;
 use medveil_words::Text;
 
 use super::ddl::{self, Column, Type};
@@ -92,7 +93,7 @@ pub(super) fn write(path: &Path, sites: &[Site]) -> Result<(), Message> {
     let header = ["table", "column", "type", "description", "description_zh", "plan_action"];
     let sites =
         Vec::from_iter(sites.iter().filter_map(|site| Some((site, site.receipt.schema()?))));
-    let mut file = CsvFile::create(path, &header)?;
+    let mut file = CsvFile::create(path, &header, &Storage::Plain)?;
     for table in ddl::tables() {
         for Column { name, value_type, .. } in
             ddl::columns(table).iter().filter(|column| column.is_filled)

@@ -9,6 +9,7 @@ use arrow_array::{ArrayRef, RecordBatch, new_null_array};
 use arrow_schema::{DataType, Field, Schema, SchemaRef, TimeUnit};
 use medveil_errors::Message;
 use medveil_identifiers::value;
+use medveil_scratch::Storage;
 use parquet::arrow::ArrowWriter;
 use parquet::basic::Compression;
 use parquet::file::properties::WriterProperties;
@@ -62,7 +63,7 @@ impl Output<'_> {
             Format::Parquet(ParquetFile::create(path.with_extension("parquet"), &columns)?.into())
         } else {
             let header = Vec::from_iter(columns.iter().map(|column| column.name));
-            Format::Csv(CsvFile::create(&path.with_extension("csv"), &header)?)
+            Format::Csv(CsvFile::create(&path.with_extension("csv"), &header, &Storage::Plain)?)
         };
         Ok(TableWriter { positions: columns.iter().map(position).collect(), file })
     }

@@ -1,18 +1,16 @@
 //! The temporary SQLite database on which rules with SQL run. It lives in a file, so that memory
 //! does not grow with the source.
 
-use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use medveil_cohort::sql::quoted;
 use medveil_deid_core::job::Job;
-use medveil_errors::{Coded as _, Message, message};
+use medveil_errors::{Message, message};
 use medveil_identifiers::cell;
 use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::number::Mark;
 use medveil_identifiers::value::DateFormat;
-use medveil_run::temporary::PrivateFolder;
 use rusqlite::Connection;
 use rusqlite::config::DbConfig;
 
@@ -33,17 +31,14 @@ pub(super) struct Database {
     pub(super) functions: Functions,
     pub(super) tables: Vec<String>,
     pub(super) columns: ColumnTypes,
-    pub(super) folder: PrivateFolder,
 }
 
 impl Database {
-    pub(super) fn new(scratch: &Path, mark: Mark) -> Result<Database, Message> {
-        let folder =
-            PrivateFolder::new_in(scratch).map_err(|error| error.located(scratch.display()))?;
-        let mut connection = connect(&folder.path().join("source.sqlite")).map_err(failed)?;
+    pub(super) fn new(mark: Mark) -> Result<Database, Message> {
+        let mut connection = connect().map_err(failed)?;
         let functions = Functions::register(&mut connection, mark).map_err(failed)?;
         let (tables, columns) = Default::default();
-        Ok(Database { connection: Mutex::new(connection), functions, tables, columns, folder })
+        Ok(Database { connection: Mutex::new(connection), functions, tables, columns })
     }
 
     /// Copies the columns of a table that `sql` mentions.
@@ -161,8 +156,9 @@ pub(super) fn check_interrupt(job: &Job<'_>) -> Result<(), Message> {
     Ok(())
 }
 
-pub(super) fn connect(path: &Path) -> rusqlite::Result<Connection> {
-    let connection = Connection::open(path)?;
+pub(super) fn connect() -> rusqlite::Result<Connection> {
+    // An empty path is a temporary file without a name, which ends with the process.
+    let connection = Connection::open("")?;
     connection.execute_batch("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN")?;
     // A misspelt name in double quotes must not become a string.
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, false)?;

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader, Read as _};
-use std::path::Path;
 
 use medveil_clinical_record::{ClinicalTime, Coding, Concept, Entry, ResultValue, Warning};
 use medveil_clinical_record::{Section, State, fhir, json};
@@ -129,11 +128,6 @@ impl<'a> Loader<'a> {
     /// Loads files of resources or Bundles.
     pub(super) fn load(&mut self, files: &[Source], job: &Job<'_>) -> Result<(), Message> {
         files.iter().try_for_each(|it| self.file(it, job).map_err(|error| error.located(&it.name)))
-    }
-
-    /// A private folder.
-    pub(super) fn scratch(&self) -> &Path {
-        self.database.folder.path()
     }
 
     /// Enters a record in the balance, and returns its number.

@@ -33,7 +33,7 @@ pub(super) fn load(
     loader: &mut Loader<'_>,
     job: &Job<'_>,
 ) -> Result<(), Message> {
-    let store = connect(&loader.scratch().join("messages.sqlite")).map_err(failed)?;
+    let store = connect().map_err(failed)?;
     let create = "CREATE TABLE message (id, patient, bytes); \
                   CREATE INDEX sorted ON message (id, patient)";
     store.execute_batch(create).map_err(failed)?;

@@ -25,7 +25,7 @@ mod variables;
 mod visits;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded as _, Message, message};
@@ -125,20 +125,21 @@ pub(crate) struct Input {
 }
 
 impl Input {
-    /// Opens a source. `scratch` is a private folder for the temporary database.
+    /// Opens a source.
     pub(crate) fn open(
         inputs: &[PathBuf],
         mapping: &Mapping,
-        scratch: &Path,
         job: &Job<'_>,
     ) -> Result<Input, Message> {
-        let mut files = Discovery::new(inputs).map_err(|it| it.to_message())?.report_skipped();
+        let stated = mapping.dictionary.as_deref().map(dictionary::read).transpose()?;
+        let found = Discovery::as_stated(inputs, &stated.unwrap_or_default());
+        let mut files = found.map_err(|it| it.to_message())?.report_skipped();
         let is_fhir = |it: &mut Source| matches!(it.format, Format::FhirNdjson | Format::FhirJson);
         let resources = Vec::from_iter(files.extract_if(.., is_fhir));
         let is_hl7 = |file: &mut Source| mapping.hl7 && file.format == Format::Hl7;
         let messages = Vec::from_iter(files.extract_if(.., is_hl7));
         let has_resources = !resources.is_empty() || !messages.is_empty();
-        let database = Database::new(scratch, mapping.decimal_mark())?;
+        let database = Database::new(mapping.decimal_mark())?;
         let (readings, read, guarded, dictionary, unread, unclear, accounts) = Default::default();
         let vocabulary =
             mapping.vocabulary.clone().or_else(|| own_vocabulary(&files, mapping, job));

@@ -1,6 +1,7 @@
 //! The mappings that come with Medveil.
 
 use medveil_omop::{BUILT_IN, Mapping};
+use medveil_scratch::Storage;
 use serde_json::json;
 
 use crate::{Hospital, job};
@@ -206,8 +207,13 @@ fn equal_numbers_of_two_issuers_are_never_one_person() {
     assert_eq!(hospital.columns("out/person.csv", "person_id"), ["1047@A", "1047@B", "2058"]);
 
     let mapping = hospital.mapping(&Mapping::reference("hl7")).unwrap().keeping_patient_numbers();
-    let mapped =
-        medveil_omop::map(&[hospital.path("data")], &mapping, &hospital.path("out"), &job());
+    let mapped = medveil_omop::map(
+        &[hospital.path("data")],
+        &mapping,
+        &hospital.path("out"),
+        &Storage::Plain,
+        &job(),
+    );
     assert!(mapped.unwrap().balance.check_accepted().is_err());
     assert_eq!(hospital.columns("out/person.csv", "person_id"), ["2058"]);
 }

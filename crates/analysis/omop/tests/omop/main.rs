@@ -19,6 +19,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::job::Job;
 use medveil_omop::{Binding, Mapped, Mapping};
+use medveil_scratch::Storage;
 
 /// The rule for the two patients that every [`Hospital`] has.
 const PERSONS: &str = "version = 1
@@ -56,8 +57,14 @@ impl Hospital {
     }
 
     fn mapped(&self, text: &str) -> Result<Mapped, String> {
-        medveil_omop::map(&[self.path("data")], &self.mapping(text)?, &self.path("out"), &job())
-            .map_err(|error| error.to_string())
+        medveil_omop::map(
+            &[self.path("data")],
+            &self.mapping(text)?,
+            &self.path("out"),
+            &Storage::Plain,
+            &job(),
+        )
+        .map_err(|error| error.to_string())
     }
 
     /// Maps the source, and returns its coverage and its balance as text.

@@ -34,7 +34,7 @@ pub struct Cell {
 pub struct Counts {
     /// The days are counted from 1970.
     cells: BTreeMap<Cell, BTreeMap<i32, f64>>,
-    /// Counts that the table hides, such as `<5`. They count as 0.
+    /// Counts that are empty, or that the table hides, such as `<5`.
     pub hidden: usize,
     /// Records without a day.
     pub undated: usize,
@@ -212,13 +212,13 @@ impl Counts {
             let amounts = cells.map(|cells| cells.counts(report)).transpose()?.zip(cells);
             for row in 0..dates.rows() {
                 let Some(day) = days[dates.label(row)] else { continue };
-                let amount = amounts.as_ref().map_or(Some(1.0), |(all, of)| all[of.label(row)]);
-                self.hidden += usize::from(amount.is_none());
+                let amount = amounts.as_ref().map(|(all, of)| all[of.label(row)]);
+                self.hidden += usize::from(amount.is_some_and(|amount| amount.is_hidden));
                 let district = districts.as_ref().map_or("", |(all, of)| &all[of.label(row)]);
                 for syndrome in syndromes.as_ref().map_or(&own[..], |(all, of)| &all[of.label(row)])
                 {
                     let cell = Cell { district: district.to_owned(), syndrome: syndrome.clone() };
-                    self.add(cell, day, amount.unwrap_or(0.0));
+                    self.add(cell, day, amount.map_or(1.0, |amount| amount.cases));
                 }
             }
         }

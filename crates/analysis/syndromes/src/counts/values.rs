@@ -11,6 +11,14 @@ use medveil_run::{DatasetError, TableColumns};
 
 use super::CountsError;
 
+/// What a cell says about the number of cases.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Amount {
+    pub(super) cases: f64,
+    /// Whether the cell is empty or has only a bound. `<5` counts as half its bound, rounded down.
+    pub(super) is_hidden: bool,
+}
+
 /// A column with its place. Results are by label: one for each distinct text.
 #[derive(Clone, Copy)]
 pub(crate) struct Cells<'a> {
@@ -70,14 +78,14 @@ impl<'a> Cells<'a> {
         Ok(days.into_iter().map(Result::ok).collect())
     }
 
-    /// Counts, or `None` where the table hides one. Noise may have made some negative; these are 0.
-    pub(super) fn counts(self, report: &mut ReadReport) -> Result<Vec<Option<f64>>, CountsError> {
+    /// The count of each label. Noise may have made some negative; these are 0.
+    pub(super) fn counts(self, report: &mut ReadReport) -> Result<Vec<Amount>, CountsError> {
         let amounts = self.amounts();
         let rows = self.rows_where(|label| amounts[label].is_err());
         report.cells(self.file, self.header, &rows, &phrase!("not a count", "不是计数"));
         let (file, column) = (self.file.to_owned(), self.header.to_owned());
         match amounts.iter().filter(|amount| amount.is_err()).count() {
-            0 => Ok(amounts.into_iter().flatten().map(|it| Some(it?.max(0.0))).collect()),
+            0 => Ok(amounts.into_iter().flatten().collect()),
             cells => Err(CountsError::NoCounts { file, column, cells }),
         }
     }
@@ -85,11 +93,11 @@ impl<'a> Cells<'a> {
     /// Whether it has whole numbers, and nothing else but hidden ones.
     pub(super) fn may_be_counts(self) -> bool {
         let amounts = self.amounts();
-        amounts.iter().flatten().any(Option::is_some)
-            && amounts.iter().all(|it| it.is_ok_and(|it| it.is_none_or(|it| it.fract() == 0.0)))
+        amounts.iter().flatten().any(|amount| !amount.is_hidden)
+            && amounts.iter().all(|amount| amount.is_ok_and(|amount| amount.cases.fract() == 0.0))
     }
 
-    fn amounts(self) -> Vec<Result<Option<f64>, Problem>> {
+    fn amounts(self) -> Vec<Result<Amount, Problem>> {
         let labels = &self.column.labels;
         // Among whole numbers, `1,234` and `1.234` are above a thousand.
         let has_whole = labels.iter().any(|label| label.trim().parse::<u32>().is_ok());
@@ -100,11 +108,16 @@ impl<'a> Cells<'a> {
             shown => shown,
         };
         self.labels(|text| {
-            if text.starts_with(['<', '≤']) || cell::is_missing(text) {
-                return Ok(None);
+            let bound = text.strip_prefix(['<', '≤']).map(|it| it.trim_start_matches(['=', ' ']));
+            let number = bound.unwrap_or(text).trim_end_matches(['例', '人', '次']);
+            let number = value::quantity(number, mark).map(|(number, _)| number.max(0.0));
+
+            // Zeros in place of small counts would lower the baseline, and raise false signals.
+            if bound.is_some() || cell::is_missing(text) {
+                let cases = bound.and(number).map_or(0.0, |bound| (bound / 2.0).floor());
+                return Ok(Amount { cases, is_hidden: true });
             }
-            let number = value::quantity(text.trim_end_matches(['例', '人', '次']), mark);
-            number.map(|(number, _)| Some(number)).ok_or(Problem::Type)
+            number.map(|cases| Amount { cases, is_hidden: false }).ok_or(Problem::Type)
         })
     }
 }
@@ -143,7 +156,10 @@ mod tests {
         for large in ["1 204", "1,204", "1.204", "1204例"] {
             let column = Column::of(["12", "<5", "", large, "-3"]);
             let counts = cells(&column).counts(&mut ReadReport::default()).unwrap();
-            assert_eq!(counts, [Some(12.0), None, None, Some(1204.0), Some(0.0)]);
+            let (cases, hidden): (Vec<_>, Vec<_>) =
+                counts.iter().map(|amount| (amount.cases, amount.is_hidden)).unzip();
+            assert_eq!(cases, [12.0, 2.0, 0.0, 1204.0, 0.0]);
+            assert_eq!(hidden, [false, true, true, false, false]);
         }
         assert!(cells(&Column::of(["12", "many"])).counts(&mut ReadReport::default()).is_err());
     }

@@ -58,7 +58,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ),
             ("strict", "若以本院数据预览的结果是发布将失败，则不发布合同"),
             ("need", "研究必需的列名或类别，最后才泛化；note-files 表示保留文书文件"),
-            ("require_confirmed", "不交付草稿：每个数据集都须有已确认的源数据字典"),
+            ("require_confirmed", "已不起作用：所有合同都只交付经确认的数据"),
             ("plan_out", "同时将合同的方案写入此 JSON 文件"),
             (
                 "answers",

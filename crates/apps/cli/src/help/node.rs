@@ -129,10 +129,24 @@ epoch-length 与 time-ms 的写法同创世文件；issuers = [\"PEM\"] 接纳 S
             (
                 "after",
                 "示例：\n  medveil node backup --dir hospital-1 --out monday.backup\n\n\
-                 备份含有密钥和患者数据，且未加密。",
+                 备份以 `node recovery-key` 生成的密钥加密。",
             ),
             ("dir", "成员的文件夹"),
             ("out", "写入此文件夹，须尚不存在"),
+        ],
+    ),
+    (
+        "node recovery-key",
+        &[
+            ("about", "生成用于打开此后备份的恢复密钥，须保存在节点之外"),
+            (
+                "after",
+                "示例：\n  medveil node recovery-key --dir hospital-1 --out recovery.key\n\n\
+                 节点只在 keys/recovery.pub 中保存其公钥。此前的密钥仍然有效，\
+                 删去其中相应的行即可停用。",
+            ),
+            ("dir", "成员的文件夹"),
+            ("out", "写入此密钥文件，须在成员的文件夹之外且尚不存在"),
         ],
     ),
     (
@@ -141,12 +155,16 @@ epoch-length 与 time-ms 的写法同创世文件；issuers = [\"PEM\"] 接纳 S
             ("about", "从备份重建节点，或让尚无数据的节点从快照开始"),
             (
                 "after",
-                "示例：\n  medveil node restore --from monday.snapshot --dir consortium/hospital-1\
+                "示例：\
+                 \n  medveil node restore --from monday.backup --recovery-key recovery.key --dir \
+                 hospital-1\
+                 \n  medveil node restore --from monday.snapshot --dir consortium/hospital-1\
                  \n  medveil node run --dir consortium/hospital-1\n\n\
                  丢失数据的验证者到下一纪元才恢复投票，以免重复投票。若 keys/node.starts 也已丢失，\
                  请改用新密钥（`governance rotate-validator`）。",
             ),
             ("from", "备份或快照"),
+            ("recovery_key", "能打开此备份的密钥文件"),
             ("snapshot", "与备份同用：改从此快照恢复链"),
             ("dir", "成员的文件夹"),
         ],

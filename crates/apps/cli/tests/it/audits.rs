@@ -9,8 +9,8 @@ use medveil_ledger::state::opening_quota::QUOTA_RULES;
 use medveil_synth::tumours;
 use serde_json::{Value, json};
 
-use super::Said;
 use super::network::{Network, wait_for};
+use super::{Home, Said};
 
 const MEMBERS: usize = 4;
 
@@ -141,6 +141,12 @@ pub(super) fn registry() -> String {
 fn a_release_made_by_a_running_custodian_is_fetched_challenged_and_caught_when_it_was_edited() {
     let mut trial = Trial::start_without_quota(tumours::PLAN, |extract| {
         std::fs::write(extract.join("visits.csv"), registry()).unwrap();
+
+        // The previews use a built-in plan, which needs a dictionary.
+        let schemas = extract.with_file_name("plans").join("schemas");
+        std::fs::create_dir_all(&schemas).unwrap();
+        let dictionary = schemas.join("tumours.toml");
+        Home::new().confirm(&[extract.to_str().unwrap()], dictionary.to_str().unwrap());
     });
     let release = trial.released();
     it_is_fetched_by_who_asked_through_any_node(&trial, &release);

@@ -230,11 +230,12 @@ fn fhir_messages_reach_the_office_within_the_limits_of_a_contract_until_it_is_fr
     home.write("visits.csv", "patient_id,age\np1,30\n");
     home.write_key("k.key");
     run(&network, HOSPITAL, "dataset register visits.csv --label visits --key k.key");
+    records_need_a_named_plan(&network);
     run(
         &network,
         HOSPITAL,
         "contract publish --label report --template public-health-report --dataset \
-         hospital-1/visits --answers --ethics-of visits.csv --min-cohort 8 \
+         hospital-1/visits --ethics-of visits.csv --min-cohort 8 \
          --recipient hospital-2",
     );
     let node = surveillance::at(&network, HOSPITAL);
@@ -288,4 +289,19 @@ fn fhir_messages_reach_the_office_within_the_limits_of_a_contract_until_it_is_fr
     surveillance::gets_no_reports(&network, OFFICE, contract);
     let view = office_sees(&network, "/hospitals/0/status", &json!("not-allowed"));
     assert_eq!(view["series"], json!([]));
+}
+
+fn records_need_a_named_plan(network: &Network) {
+    let publish = |options: &str| {
+        let line = format!(
+            "contract publish --label report --template public-health-report --dataset \
+             hospital-1/visits --ethics-of visits.csv --dry-run --json {options} {}",
+            surveillance::at(network, HOSPITAL)
+        );
+        network.home.run(&Vec::from_iter(line.split_whitespace()))
+    };
+    let plan = |options| publish(options).json()["plan"].as_str().unwrap().to_owned();
+    assert_eq!(plan(""), plan("--answers"));
+    assert_eq!(publish("--plan public-health-report").json()["release"], "controlled");
+    assert!(publish("--release controlled").stderr.contains("gives only counts"));
 }

@@ -67,7 +67,7 @@ fn images_of_a_pacs_are_saved_released_and_verified() {
 }
 
 #[test]
-fn image_of_a_pacs_without_a_header_is_withheld_and_named() {
+fn image_of_a_pacs_without_a_header_stops_the_run() {
     let home = Home::new();
     synth(&home, "3", "hospital");
     let mut images = files(&home.path("hospital/dicom"));
@@ -80,13 +80,12 @@ fn image_of_a_pacs_without_a_header_is_withheld_and_named() {
     home.write_key("pacs.key");
     let deid = |input: &[&str], out| {
         let run = ["deid", "--plan", "scans.toml", "--key", "pacs.key", "--out", out];
-        home.ok(&[&run[..], input].concat())
+        home.run(&[&run[..], input].concat())
     };
     let said = deid(&[&pacs.address(), "--save-extract", "extract"], "out");
-    let named = said.stderr.lines().find_map(|line| line.split_once("header of a DICOM file: "));
-    let named = home.path(named.unwrap().1);
-    assert_eq!(files(&home.path("out/images")).len(), whole);
-    home.ok(&["verify", "out/receipt.json", "--raw", "extract", "--key", "pacs.key"]);
+    assert!(said.code == Some(2) && !home.path("out").exists(), "{}", said.stderr);
+    let named = said.stderr.split_whitespace().find_map(|word| word.strip_suffix(".withheld:"));
+    let named = home.path(&format!("extract/{}.withheld", named.unwrap()));
 
     // A steward who has looked at it can have it read.
     std::fs::rename(&named, named.with_extension("dcm")).unwrap();

@@ -91,8 +91,10 @@ pub fn run(args: &OutbreaksArgs, console: &Console) -> Result<(), Failure> {
     let counts = counts.map_err(failed)?;
     let known = known.transpose().map_err(failed)?.unwrap_or_default();
     if counts.hidden > 0 {
-        let text =
-            console.text("hidden or empty counts read as 0: ", "按 0 处理的隐藏或空白计数：");
+        let text = console.text(
+            "counts that are hidden (read as half their bound) or empty (read as 0): ",
+            "隐藏（按上限的一半计）或空白（按 0 计）的计数：",
+        );
         console.note(format_args!("{text}{}", counts.hidden));
     }
     let all = usize::MAX / 2;

@@ -48,8 +48,8 @@ pub(super) fn follow(
     if !gives_no_records(&terms) {
         console.warn(console.text(
             "this contract also lets its recipients fetch patients' records; for counts alone, \
-             publish it with --answers",
-            "该合同还允许接收方获取患者记录；若只提供计数，请在订立合同时加上 --answers",
+             publish it again without --plan",
+            "该合同还允许接收方获取患者记录；若只提供计数，请不带 --plan 重新订立合同",
         ));
     }
     // It ends with the program.

@@ -207,10 +207,6 @@ pub(super) async fn assumptions(
 pub(super) fn premises(look: &Look, stated: Option<Assumptions>, plan: Option<&Plan>) -> Markup {
     let of_plan = plan.map(|plan| medveil_report::knowledge(assess::Knowledge::assumed_by(plan)));
     let known = stated.map(|stated| known(look, stated.knows));
-    let dictionary = plan.map(|plan| match plan.requires_confirmed() {
-        true => look.say("Must be confirmed", "须经确认"),
-        false => look.say("Need not be confirmed", "无须确认"),
-    });
     let facts = [
         (
             look.say("The risk limit assumes that recipients know", "风险上限假定接收方已知"),
@@ -220,7 +216,6 @@ pub(super) fn premises(look: &Look, stated: Option<Assumptions>, plan: Option<&P
             look.say("Controls that recipients must have", "接收方须具备的安全控制"),
             stated.map(|stated| look.say(stated.controls.name(), stated.controls.chinese())),
         ),
-        (look.say("Source dictionary", "源数据字典"), dictionary),
     ];
     let facts =
         facts.map(|(label, value)| value.map(|value| (label.to_owned(), html! { (value) })));

@@ -57,7 +57,7 @@ const application = (label) => `request submit hospital-5/${label} --title ${lab
 /** An approved application for a dataset of its own. @param {string} label @param {number} risk */
 function approved(label, risk) {
   ok(`dataset add hospital-5/patients/visits.csv --label ${label} --dir hospital-5
-    --issuer hospital`);
+    --issuer hospital --schema hospital-5/plans/schemas/visits.toml`);
   publish(label, label, risk);
   ok(`request vote ${ok(application(label), RESEARCHER).request} --approve`);
 }
@@ -211,6 +211,7 @@ task("21b", "a stolen key is reported and replaced", async ({ actAs, unique }) =
 task(22, "an operator checks health, backups and failed releases", async ({ actAs, unique }) => {
   const label = `risk-${unique}`;
   approved(label, 0.001);
+  ok(`node recovery-key --dir hospital-5 --out ${SCRATCH}/${label}.key`);
   const backup = `node backup --dir hospital-5 --out ${SCRATCH}/${label}`;
   ok(backup);
   assert.notEqual(run(backup).status, 0);

@@ -121,7 +121,6 @@ task(15, "a steward makes a contract for records", async (tools) => {
   assert.equal(first + (await countFields(steward)), 9);
   await signOptOut(steward);
   await steward.see(title);
-  await steward.see(["Must be confirmed", "须经确认"]);
   Object.assign(stories[tools.lang], { contract: pageId(steward), title });
 });
 

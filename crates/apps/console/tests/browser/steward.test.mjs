@@ -394,12 +394,24 @@ async function openByPath(t, folder = data.linkedFiles()) {
   return { ask, folder };
 }
 
-test("a changed input or plan discards the release", async (t) => {
+test("a draft has no download, and a changed input or plan discards the release", async (t) => {
   const { ask, folder } = await openByPath(t);
   const setPlan = (/** @type {string} */ plan) => ask("/data/1/purpose", { plan }, "manual");
   const status = async (/** @type {string} */ it) => (await ask(`/data/1/release/${it}`)).status;
   const statuses = () => Promise.all(["zip", "report", "files/0"].map(status));
   await setPlan("gbt-37964-public");
+  await ask("/data/1/release", { study: "s", key: `${folder}/study.key` });
+  assert.deepEqual(await statuses(), [404, 404, 404]);
+
+  /** The value of a page's first field with this name. */
+  const value = async (/** @type {string} */ page, /** @type {string} */ name) =>
+    (await (await ask(page)).text()).match(`name="${name}" value="([^"]*)"`)?.[1] ?? "";
+  await ask("/data/1/schema", { by: "Li", "0.table": await value("/data/1", "0.table") });
+  for (let keep; (keep = await value("/data/1/columns", "keep")); ) {
+    await ask("/data/1/columns", { by: "Li", keep });
+  }
+  await ask("/data/1/columns", { by: "Li", shown: await value("/data/1/columns", "shown") });
+
   const append = () => fs.appendFileSync(`${folder}/就诊.csv`, "\n");
   for (const change of [append, () => setPlan("hipaa-safe-harbor")]) {
     await ask("/data/1/release", { study: "s", key: `${folder}/study.key` });

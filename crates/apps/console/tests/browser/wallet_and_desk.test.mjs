@@ -283,8 +283,10 @@ function releaseCheckups(title) {
   if (!fs.existsSync(`${home}/checkups.csv`)) {
     const header = "patient_id,name,resident_id,birth_date,glucose";
     fs.writeFileSync(`${home}/checkups.csv`, [header, ...rows, ""].join("\n"));
-    run(`dataset add ${home}/checkups.csv --label checkups --issuer checkups --dir ${home}`,
-      "hospital-4");
+    const source = `${home}/checkups.csv --schema ${home}/checkups.toml`;
+    const review = `review ${source} --by Lin --confirm all`;
+    execFileSync(MEDVEIL, review.split(" "), { cwd: folder, stdio: "pipe" });
+    run(`dataset add ${source} --label checkups --issuer checkups --dir ${home}`, "hospital-4");
   }
   run(`contract publish --label ${title} --template clinical-research --plan research-cohort \
 --dataset hospital-4/checkups --controls medium --max-risk 0.2 --consent opt-out \

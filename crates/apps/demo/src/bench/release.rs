@@ -102,6 +102,7 @@ fn measure(
     medveil_synth::csv::write_all(&extract, args.patients, 1, &mut |_| {})
         .map_err(Failure::unusable)?;
     medveil_steward::command::key::write(&home.join("keys/data.key"), false)?;
+    crate::consortium::add_dictionaries(&home).map_err(Failure::unusable)?;
     let settings = home.join(medveil_node::Settings::FILE);
     let text = std::fs::read_to_string(&settings).map_err(Failure::unusable)?;
     std::fs::write(&settings, text + SETTINGS).map_err(Failure::unusable)?;

@@ -1,11 +1,11 @@
 //! The operations as calls of the library, with the command line's defaults.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::{fs, io};
 
 use medveil_deid_core::codes::CodeTable;
 use medveil_deid_core::decisions::Decisions;
@@ -19,11 +19,12 @@ use medveil_hl7 as hl7;
 use medveil_report::Document;
 use medveil_run::{self as dataset, DatasetError, Released, Request, Run, RunOptions};
 use medveil_schema::Schema;
+use medveil_scratch::Content;
 use medveil_table::{Hints, Job};
 use medveil_words::Language;
 use serde_json::json;
 
-use super::{CROSSWALK, Deid, Input, REFUSED_REPORT, SETTINGS, STEWARD_REPORT, TRIAL_CHOICES};
+use super::{Deid, Input, REFUSED_REPORT, SETTINGS, STEWARD_REPORT, TRIAL_CHOICES};
 use crate::{
     draft::Draft, figures::Figures, phrases::Tally, run::Output, scan::Scan, tools::Failed,
     withdrawals::Lookup,
@@ -65,7 +66,7 @@ pub(super) fn scan(
         .map_err(|error| input.failure(&error))?;
     Ok(Scan {
         skipped: scan.inputs.skipped,
-        unreadable: scan.inputs.unreadable.into_iter().collect(),
+        unreadable: scan.inputs.unreadable,
         sources: scan.inputs.sources,
         ..Scan::new(&json!(scan.files), &scan.schema)
     })
@@ -140,6 +141,7 @@ pub(super) fn deidentify(
     tally.drain(&decisions);
     Ok(Output {
         differences: None,
+        crosswalk: request.study.crosswalk().map(|it| it.take()).unwrap_or_default(),
         removals: tally.most_frequent(&figures.files),
         figures,
         images: pending.images.into_iter().map(Arc::new).collect(),
@@ -157,9 +159,10 @@ fn lost_column(request: &Request<'_>, error: &DatasetError) -> Option<UnmetNeed>
 fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
     let mut plan = read_plan(&deid.path(SETTINGS).join(Deid::PLAN.1))?;
     if let Some(path) = deid.setting(Deid::IMAGES) {
-        plan = plan.with_image_decisions(&fs::read(path)?).map_err(Failed::coded)?;
+        plan = plan.with_image_decisions(&medveil_scratch::read(path)?).map_err(Failed::coded)?;
     }
-    let schema = deid.setting(Deid::SCHEMA).map(fs::read_to_string).transpose()?;
+    let schema = deid.setting(Deid::SCHEMA).map(Content::open).transpose()?;
+    let schema = schema.map(io::read_to_string).transpose()?;
     let mut options = RunOptions {
         schema: schema.as_deref().map(Schema::from_toml).transpose().map_err(Failed::coded)?,
         plan_folder: Some(deid.path(SETTINGS)),
@@ -179,7 +182,7 @@ fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
         options.withdrawn = medveil_run::read_withdrawals(&path).map_err(Failed::coded)?;
     }
     options.earlier.clone_from(&deid.earlier);
-    options.crosswalk = deid.lists_pseudonyms.then(|| deid.path(CROSSWALK));
+    options.lists_pseudonyms = deid.lists_pseudonyms;
     options.trial = Some(deid.path(TRIAL_CHOICES));
     Run::new(plan, options).map_err(Failed::coded)
 }
@@ -219,7 +222,7 @@ pub(super) fn check_plan(file: &Path) -> Result<(), Failed> {
 }
 
 fn read_plan(file: &Path) -> Result<Plan, Failed> {
-    Plan::read(&fs::read(file)?).map_err(Failed::coded)
+    Plan::read(&medveil_scratch::read(file)?).map_err(Failed::coded)
 }
 
 pub(crate) fn job(hints: Hints, cancelled: &AtomicBool) -> Job<'_> {
@@ -234,11 +237,14 @@ pub(crate) fn job(hints: Hints, cancelled: &AtomicBool) -> Job<'_> {
 }
 
 impl Input {
-    pub(super) fn resolved(&self) -> Vec<PathBuf> {
+    pub(crate) fn resolved(&self) -> Vec<PathBuf> {
         self.paths.iter().map(|path| self.base.join(path)).collect()
     }
 
     fn failure(&self, error: &DatasetError) -> Failed {
+        if let DatasetError::Lost(open) = error {
+            *self.lost.lock().unwrap_or_else(PoisonError::into_inner) = open.losses().to_vec();
+        }
         let (failed, base) =
             (Failed::from_run(error), format!("{}{MAIN_SEPARATOR}", self.base.display()));
         Failed { message: failed.message.map(|text| text.replace(&base, "")), ..failed }

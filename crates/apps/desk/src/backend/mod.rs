@@ -4,11 +4,12 @@ pub(crate) mod library;
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock, atomic::AtomicU64};
-use std::{ffi::OsString, fs, io};
+use std::{ffi::OsString, io};
 
 use medveil_deid_core::{delivery::Exports, needs::UnmetNeed};
 use medveil_run::key_file;
 use medveil_schema::Schema;
+use medveil_scratch::Storage;
 use medveil_words::Language;
 
 pub(crate) use self::library::CancelOnDrop;
@@ -26,7 +27,12 @@ pub(crate) struct Input {
     pub(crate) reading: Reading,
     /// Receives the number of bytes that are done.
     pub(crate) progress: Arc<AtomicU64>,
+    /// Receives the losses at which a run stops.
+    pub(crate) lost: RunLosses,
 }
+
+/// A run reads more than a scan, and so may find further losses.
+pub(crate) type RunLosses = Arc<std::sync::Mutex<Vec<medveil_run::Loss>>>;
 
 impl Input {
     /// The last arguments of a command that reads the files.
@@ -47,7 +53,7 @@ pub(crate) struct Deid {
     pub(crate) purpose: Option<String>,
     pub(crate) exports: Option<Exports>,
     pub(crate) earlier: Vec<PathBuf>,
-    /// Whether to write [`CROSSWALK`].
+    /// Whether the output has a crosswalk.
     pub(crate) lists_pseudonyms: bool,
     pub(crate) language: Language,
     /// Receives the need for which the run is refused.
@@ -74,9 +80,12 @@ impl Deid {
         self.folder.aside().join(name)
     }
 
-    /// Writes a settings file, unless it would be empty.
+    /// Writes a settings file, unless it would be empty. It is sealed, since some list patients.
     pub(crate) fn write_setting(&self, (_, name): SettingsFile, text: &str) -> io::Result<()> {
-        if text.is_empty() { Ok(()) } else { fs::write(self.path(SETTINGS).join(name), text) }
+        if text.is_empty() {
+            return Ok(());
+        }
+        Storage::Temporary.write(&self.path(SETTINGS).join(name), text.as_bytes()).map(drop)
     }
 
     fn setting(&self, (_, name): SettingsFile) -> Option<PathBuf> {
@@ -88,7 +97,6 @@ pub(crate) const SETTINGS: &str = "settings";
 pub(crate) const STEWARD_REPORT: &str = "steward.html";
 /// The choices of a preview, which enter the study's record only with its release.
 pub(crate) const TRIAL_CHOICES: &str = "choices.json";
-pub(crate) const CROSSWALK: &str = "crosswalk.csv";
 pub(crate) const REFUSED_REPORT: &str = "refused.html";
 
 pub(crate) async fn scan(input: Input, schema: Schema) -> Result<Scan, Failed> {

@@ -92,6 +92,8 @@ async fn upload(
     mut form: Multipart,
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
+    // Others may save while the file arrives.
+    let shown = Fields([("revision".to_owned(), work.draft().0.to_string())].into());
     let sheet = visitor.sheet(&work).await?;
     let read = async {
         let file = form.next_field().await.map_err(Failed::new)?.ok_or_else(Failed::empty)?;
@@ -105,7 +107,7 @@ async fn upload(
     };
     let (dictionary, changes) =
         read.await.map_err(|failed| visitor.failure(failed, Some(&work)))?;
-    let response = visitor.save(&work, &Fields::default(), "/columns", |draft| {
+    let response = visitor.save(&work, &shown, "/columns", |draft| {
         draft.dictionary = Arc::new(dictionary);
     });
     let revision = work.draft().0;

@@ -6,6 +6,8 @@ mod answers;
 mod columns;
 mod details;
 mod exchange;
+mod layout;
+mod losses;
 mod meaning;
 mod row;
 mod rule;
@@ -35,8 +37,12 @@ use crate::{
 };
 
 pub(super) fn routes() -> Router<Desk> {
-    let routes = tables::routes().merge(columns::routes()).merge(exchange::routes());
-    routes.merge(meaning::routes()).layer(DefaultBodyLimit::max(MAX_FORM_BYTES))
+    let routes =
+        tables::routes().merge(layout::routes()).merge(columns::routes()).merge(exchange::routes());
+    routes
+        .merge(meaning::routes())
+        .merge(losses::routes())
+        .layer(DefaultBodyLimit::max(MAX_FORM_BYTES))
 }
 
 /// Reads the sheet for a draft. Until a purpose is chosen, it shows a cohort study's output.

@@ -75,6 +75,8 @@ async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Response {
                 "已保存。其余建议可能随之变化，请再确认一次。"
             )) }
         }
+        (super::losses::panel(look, work, &scan))
+        (super::layout::hidden_parts(look, work, &scan))
         (inventory::other_files(look, &scan))
         (content)
     })
@@ -99,6 +101,7 @@ fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) 
                         @if let Some(at) = scan.tables.iter().position(|it| it.path == table.file) {
                             p { (inventory::table_facts(look, work, scan, at)) }
                         }
+                        (super::layout::summary(look, work, table))
                         (table_fields(look, sheet, at, typed))
                         (super::meaning::link(look, work, at))
                     }

@@ -20,6 +20,7 @@ use medveil_deid_core::detect::{Language, Options, TableScanner};
 use medveil_deid_core::plan::Plan as Rules;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::phrase;
+use medveil_run::temporary::PrivateFolder;
 use medveil_run::{Request, deidentify};
 use medveil_table::{Hints, Job};
 use serde_json::{Value, json};
@@ -29,7 +30,7 @@ use super::{
     Column, Plan,
     trial::{NUMBER, Rows, Trial, numbered, parse},
 };
-use crate::{backend::CancelOnDrop, tools::Failed, work::PRIVATE};
+use crate::{backend::CancelOnDrop, tools::Failed};
 
 /// The size of the table: some 4,000 visits. Of much fewer, most plans release nothing.
 const BYTES: u64 = 1_000_000;
@@ -121,7 +122,7 @@ impl MadeUp {
 
     fn run_anew(&self, plan: &str, cancelled: &AtomicBool) -> Outcome {
         let rules = Rules::read(plan.as_bytes()).map_err(Failed::coded)?.requiring_confirmed(false);
-        let room = tempfile::Builder::new().prefix(PRIVATE).tempdir()?;
+        let room = PrivateFolder::new_in(&tempfile::env::temp_dir())?;
         let (input, out) = (room.path().join(TABLE), room.path().join("release"));
         fs::write(&input, numbered(&self.rows))?;
         let figures = release(&rules, &input, &out, cancelled)?;

@@ -168,20 +168,14 @@ fn issuer_field(look: &Look, typed: &Fields) -> Markup {
 
 fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
     let draft = work.draft().1;
-    // A file with some damaged records, or a damaged image among others, is still copied.
-    let is_copied = |name: &str| {
-        scan.sources.iter().any(|source| {
-            source.name == name || source.images().iter().any(|image| image.name == name)
-        })
-    };
-    let unread = scan.unreadable.keys().filter(|name| !is_copied(name));
+    let unread = scan.unreadable.iter().map(|loss| &loss.file);
     let models = scan.tables.iter().filter_map(|table| table.model.clone());
     html! {
         @if !medveil_schema::Schema::new(models.collect()).is_confirmed() {
             p .notice {
                 (look.say(
-                    "Contracts normally require a confirmed source dictionary. ",
-                    "合同通常要求源数据字典已经确认。"
+                    "The node releases nothing until the columns are confirmed. ",
+                    "各列确认之前，节点不会发布任何数据。"
                 ))
                 a href=(work.url("/columns")) { (look.say("Confirm the columns", "确认各列")) }
             }

@@ -2,6 +2,7 @@
 //! CSV.
 
 use std::{
+    collections::BTreeSet,
     ffi::OsStr,
     fs::{self, File},
     io::{self, BufWriter, Write as _},
@@ -14,7 +15,7 @@ use std::{
 };
 
 use medveil_platform::{paths, private::TempFolder};
-use medveil_run::{Format, Source};
+use medveil_run::{Format, Source, require_accepted};
 use medveil_schema::{Schema, Table, table_name};
 use medveil_scratch::Content;
 use medveil_table::Job;
@@ -41,6 +42,9 @@ impl Snapshot {
         parent: &Path,
         cancelled: &AtomicBool,
     ) -> Result<(TempFolder, Schema), Failed> {
+        let losses = &self.scan.unreadable;
+        require_accepted(losses, &self.draft.dictionary).map_err(|it| Failed::from_run(&it))?;
+        let lost: BTreeSet<&str> = losses.iter().map(|loss| loss.file.as_str()).collect();
         fs::create_dir_all(parent)?;
         let copy = TempFolder::new_in(parent, "dataset-", "")?;
         let hints = self.draft.reading.hints()?;
@@ -49,14 +53,23 @@ impl Snapshot {
         let mut tables = Vec::new();
         for (source, scanned) in self.scan.sources.iter().zip(&self.scan.tables) {
             job.check().map_err(|_| Failed::stopped())?;
-            let path = write_source(source, copy.path(), &job)?;
+            if lost.contains(source.name.as_str()) {
+                continue;
+            }
+            let hidden = scanned.model.as_ref().map(|model| source.hidden_variables(model));
+            let path =
+                write_source(source, (&lost, &hidden.unwrap_or_default()), copy.path(), &job)?;
             self.input.progress.fetch_add(source.size, Ordering::Relaxed);
             let is_dated = date_order.is_some() && source.format == Format::Csv;
             // The scan has found the entries of a file that a later export renamed.
             let confirmed = scanned.model.as_ref().filter(|model| model.confirmed_by.is_some());
-            let table = corrected.table(&source.name).or(confirmed).cloned();
-            if let Some(mut table) = table.or_else(|| is_dated.then(Table::default)) {
+            let table = corrected.table(&source.name).filter(|it| !it.is_layout_only());
+            let table = table.or(confirmed).cloned();
+            if let Some(mut table) =
+                table.or_else(|| (is_dated || !source.layout.is_empty()).then(Table::default))
+            {
                 table.file = paths::with_slashes(path.strip_prefix(copy.path()).unwrap_or(&path));
+                table.layout = source.layout.of_copy();
                 table.date_order = date_order.filter(|_| is_dated);
                 tables.push(table);
             }
@@ -65,10 +78,16 @@ impl Snapshot {
     }
 }
 
-/// Returns the path of the copy.
-fn write_source(source: &Source, folder: &Path, job: &Job<'_>) -> Result<PathBuf, Failed> {
+/// Returns the path of the copy, which lacks the `lost` images and the cells of `hidden` columns.
+fn write_source(
+    source: &Source,
+    (lost, hidden): (&BTreeSet<&str>, &[usize]),
+    folder: &Path,
+    job: &Job<'_>,
+) -> Result<PathBuf, Failed> {
     if source.format == Format::Dicom {
-        for (number, image) in source.images().iter().enumerate() {
+        let images = source.images().iter().filter(|image| !lost.contains(image.name.as_str()));
+        for (number, image) in images.enumerate() {
             job.check().map_err(|_| Failed::stopped())?;
             let mut copy = File::create(folder.join(format!("{number:07}.dcm")))?;
             io::copy(&mut Content::open(&image.path)?, &mut copy)?;
@@ -77,7 +96,7 @@ fn write_source(source: &Source, folder: &Path, job: &Job<'_>) -> Result<PathBuf
     }
     if source.format == Format::Csv {
         let (path, file) = create(folder, source, "csv")?;
-        return write_csv(source, file, job).map(|()| path);
+        return write_csv(source, hidden, file, job).map(|()| path);
     }
     let own = Path::new(&source.name).extension().and_then(OsStr::to_str);
     // A document keeps its container.
@@ -99,10 +118,15 @@ fn create(folder: &Path, source: &Source, extension: &str) -> io::Result<(PathBu
 }
 
 /// Writes a table as the desk read it, so that the node needs no reading options.
-fn write_csv(source: &Source, file: File, job: &Job<'_>) -> Result<(), Failed> {
+fn write_csv(source: &Source, hidden: &[usize], file: File, job: &Job<'_>) -> Result<(), Failed> {
     let (mut out, mut written) = (BufWriter::new(file), Ok(()));
+    let mut emptied: &[usize] = &[];
     let read = source.read_rows(job, &mut |row| {
-        written = out.write_all(csv_line(row.iter().copied()).as_bytes());
+        let cells =
+            row.iter().enumerate().map(|(at, it)| if emptied.contains(&at) { "" } else { *it });
+        written = out.write_all(csv_line(cells).as_bytes());
+        // The first row is the header.
+        emptied = hidden;
         if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     });
     read.map_err(Failed::coded)?;

@@ -52,6 +52,8 @@ pub(super) struct SettingsFile {
     phrases: BTreeMap<String, bool>,
     known: String,
     dictionary: Vec<Table>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    losses: Vec<medveil_schema::AcceptedLoss>,
 }
 
 impl Studies {
@@ -142,6 +144,7 @@ impl Studies {
             phrases: draft.phrases.clone(),
             known: draft.known.clone(),
             dictionary: draft.dictionary.tables().to_vec(),
+            losses: draft.dictionary.losses().to_vec(),
         }
     }
 
@@ -184,7 +187,7 @@ impl Studies {
             needs: file.needs,
             phrases: file.phrases,
             known: file.known,
-            dictionary: Arc::new(Schema::new(file.dictionary)),
+            dictionary: Arc::new(Schema::new(file.dictionary).accepting(file.losses)),
             ..Draft::default()
         })
     }

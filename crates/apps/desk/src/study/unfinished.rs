@@ -71,7 +71,8 @@ impl Studies {
     }
 
     pub(crate) fn kept_upload(&self, draft: &Draft) -> KeptUpload {
-        KeptUpload(self.home.join("medveil-uploads").join(format!("upload-{}", file_stem(draft))))
+        let folder = self.home.join("medveil-uploads").join(format!("upload-{}", file_stem(draft)));
+        KeptUpload { folder, key: self.work_path(draft).with_extension("upload-key") }
     }
 
     /// The unfinished works by id, and the files that cannot be read.
@@ -104,7 +105,7 @@ impl Studies {
             inputs = folder.uploaded(&names);
         }
         let state = Mutex::new(State::new(draft, revision, confirmer));
-        Some(Work { id, names, bytes, inputs, folder, studies, state })
+        Some(Work { id, names, bytes, inputs, folder, studies, state, lost: Arc::default() })
     }
 
     fn saved_draft(&self, draft: &Draft) -> SavedDraft {

@@ -5,7 +5,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs,
     sync::{Arc, atomic::AtomicBool},
 };
 
@@ -13,6 +12,7 @@ use medveil_deid_core::csv::{dialect::Dialect, write::write_field};
 use medveil_deid_core::{assess::Knowledge, needs::Precision, plan::Plan as Rules};
 use medveil_run::{Discovery, RunOptions, sheet::Sheet};
 use medveil_schema::{Column, Schema, Table};
+use medveil_scratch::Storage;
 use medveil_table::Hints;
 use medveil_words::Language;
 
@@ -94,7 +94,7 @@ impl Estimate {
     ) -> Result<Self, Failed> {
         let (folder, model) = (Folder::new()?, model(columns));
         let (paths, out) = ([folder.inputs().join(Self::FILE)], folder.aside().join("release"));
-        fs::write(&paths[0], to_csv(columns))?;
+        Storage::Temporary.write(&paths[0], to_csv(columns).as_slice())?;
 
         let options =
             RunOptions { schema: Some(Schema::new(vec![model.clone()])), ..RunOptions::default() };

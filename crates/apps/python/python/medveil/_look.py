@@ -144,10 +144,12 @@ class Checks:
     """The checks of a receipt. It is true if all of them hold.
 
     `holds` is `None` if nothing is wrong, but only the version `repeated_by` can repeat the run.
+    `draft` is true if the columns are not confirmed. A draft must not be shared, however intact.
     """
 
     def __init__(self, answer: dict[str, Any]) -> None:
         self.holds: bool | None = answer["holds"]
+        self.draft: bool = answer["draft"]
         self.checks: list[dict[str, Any]] = answer["checks"]
         self.repeated_by: str | None = answer["repeated_by"]
 
@@ -160,6 +162,8 @@ class Checks:
             lines.append(f"{'holds ' if check['holds'] else 'FAILED'}  {check['what']}")
             if check.get("difference"):
                 lines.append(f"        {check['difference']}")
+        if self.holds and self.draft:
+            lines.append("intact, but a draft: its columns are not confirmed. Do not share it")
         if self.repeated_by:
             lines.append(f"not repeated: verify the release with {self.repeated_by}, which made it")
         return "\n".join(lines)

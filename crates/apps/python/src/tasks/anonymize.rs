@@ -11,7 +11,7 @@ use medveil_deid_core::model::Model;
 use medveil_deid_core::search::{Effort, LocalOutcome, Outcome, solve, solve_locally};
 use medveil_deid_core::study::day_of_run;
 use medveil_report::SearchReport;
-use medveil_run::{Anonymization, count_at};
+use medveil_run::{Anonymization, DatasetError, SideFile, count_at};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -88,7 +88,8 @@ impl Run for Anonymize {
                  suppression, or add levels to the hierarchies",
             ));
         };
-        let mut recoded = table.write(recoding, &self.out, self.overwrite, &job)?;
+        let (mut recoded, file) = table.write(recoding, &self.out, self.overwrite, &job)?;
+        SideFile::publish(&[file]).map_err(DatasetError::from)?;
         if let Some(cluster) = &inputs.cluster {
             recoded.output_sha256 = cluster.listed();
         }

@@ -102,7 +102,7 @@ impl Run for Deidentify {
                 request.output_leaf_key,
             )?);
         }
-        let deliver = &mut |_: &_, _: &_| Ok(());
+        let deliver = &mut |_: &_, _: &mut _| Ok(());
         let outcome =
             dataset::deidentify_and_approve(&request, &self.out, self.overwrite, &job, deliver)?;
         let released = &outcome.released;

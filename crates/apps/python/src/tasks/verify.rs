@@ -80,5 +80,8 @@ impl Run for Verify {
 }
 
 fn answer(result: &Verification) -> Value {
-    json!({ "holds": result.verdict(), "checks": result.checks, "repeated_by": result.repeated_by })
+    json!({
+        "holds": result.verdict(), "draft": result.draft, "checks": result.checks,
+        "repeated_by": result.repeated_by,
+    })
 }

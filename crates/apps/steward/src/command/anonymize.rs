@@ -11,12 +11,13 @@ use medveil_deid_core::search::{
 };
 use medveil_deid_core::utility::{Workload, WorkloadReport};
 use medveil_report::{SearchReport, workload_lines};
+use medveil_run::SideFile;
 use medveil_run::temporary::PrivateFolder;
 use medveil_run::{self as dataset, Anonymization, Table, count_at};
 use medveil_table::Recoded;
 use serde_json::{Map, Value, json};
 
-use super::{age_day, job, total_size, write_new};
+use super::{age_day, job, total_size};
 use crate::args::AnonymizeArgs;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -47,12 +48,9 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
     let scratch = piped.then(PrivateFolder::new).transpose().map_err(Failure::unusable)?;
     let out =
         scratch.as_ref().map_or_else(|| args.out.clone(), |scratch| scratch.path().join("table"));
-    let taken = [Some(&out), args.report.as_ref()].into_iter().flatten().find(|path| path.exists());
-    if let Some(path) = taken.filter(|_| !args.overwrite) {
-        let shown = path.display();
-        return Err(Failure::unusable(format!(
-            "{shown}: exists; choose another name, or use --overwrite"
-        )));
+    // An output that cannot be written stops the command before its search.
+    for path in [&out].into_iter().chain(&args.report) {
+        SideFile::shared(path, args.overwrite).map_err(Failure::invalid)?;
     }
     let mut table = count_at(&request(args)?, args.subject.as_deref(), age_day(), &job)?;
     for (column, method) in &table.drafted {
@@ -96,7 +94,7 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
         return Err(Failure::unusable(console.text("interrupted", "已中断")));
     }
     let Some(recoding) = found.recoding() else { return Err(nothing_found(&found, console)) };
-    let recoded = table.write(recoding, &out, args.overwrite, &job)?;
+    let (recoded, output) = table.write(recoding, &out, args.overwrite, &job)?;
     for note in dataset::notes_on_format(&recoded.format) {
         console.note(console.text(&note.en, &note.zh));
     }
@@ -105,13 +103,16 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
         true => None,
         false => {
             let workload = Workload { tasks: args.workload.clone(), ..Workload::default() };
-            Some(table.measure(&out, &workload, &job)?)
+            Some(table.measure(&output.path(), &workload, &job)?)
         }
     };
+    let mut files = vec![output];
     if let Some(path) = &args.report {
         let page = page(args, &table, &found, &recoded, console);
-        write_new(path, page.as_bytes(), args.overwrite, false)?;
+        let file = SideFile::shared(path, args.overwrite).and_then(|file| file.with_bytes(page));
+        files.insert(0, file.map_err(Failure::invalid)?);
     }
+    SideFile::publish(&files).map_err(Failure::invalid)?;
     let report = Report { args, table: &table, found: &found, recoded: &recoded, workload, start };
     if args.json {
         return console.json(&report.json());

@@ -17,7 +17,8 @@ use medveil_deid_core::study::Study;
 use medveil_errors::{Coded as _, Message, message};
 use medveil_report::{Document, Report, Sharing, Warning, counted};
 use medveil_run::{
-    self as dataset, DatasetError, Released, Request, Run, RunOptions, RunOutcome, Stage,
+    self as dataset, DatasetError, OutputFolders, Released, Request, Run, RunOptions, RunOutcome,
+    Stage,
 };
 use serde_json::json;
 
@@ -45,8 +46,22 @@ pub fn check(args: &DeidArgs<impl Args>) -> Result<(), Failure> {
     image_review::with_decisions(load_plan(&args.plan)?, args.image_decisions.as_deref())?;
     args.key.as_deref().map(read_key).transpose()?;
     args.known.as_deref().map(known::open).transpose()?;
-    let stage = Stage::new(&args.out, &[], args.overwrite);
+    let stage = folders(args).stage(&[], args.overwrite);
     stage.map(drop).map_err(Failure::invalid)
+}
+
+/// The folder of `--out`, or else the default ones.
+pub(super) fn folders(args: &DeidArgs<impl Args>) -> OutputFolders<'_> {
+    match &args.out {
+        Some(folder) => folder.into(),
+        None if refuses_draft(args) => "release".into(),
+        None => OutputFolders { release: Path::new("release"), draft: Path::new("draft") },
+    }
+}
+
+/// A table in a database has no receipt that could mark it as a draft.
+fn refuses_draft(args: &DeidArgs<impl Args>) -> bool {
+    args.require_confirmed || args.into.is_some()
 }
 
 const STAGES: [(&str, &str); 3] = [
@@ -79,18 +94,24 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
         console.report(roster.report());
     }
     let mut explanation = begin_explanation(args)?;
-    let mut steward_files = StewardFiles::new(args, console.language());
+    let mut steward_files = StewardFiles::default();
     let cancelled = interruptible();
     let bar = console.stages(total_size(&args.inputs), STAGES);
     let progress = |bytes| bar.inc(bytes);
     let target = args.into.as_deref().map(database::open).transpose()?;
-    let mut deliver = |outcome: &RunOutcome, folder: &Path| {
+    let mut deliver = |outcome: &RunOutcome, stage: &mut Stage| {
         let receipt = &outcome.released.receipt;
-        if let Some((explanation, decisions)) = explanation.as_mut().zip(decisions.as_ref()) {
+        if let Some((mut explanation, decisions)) = explanation.take().zip(decisions.as_ref()) {
             explanation.add_run(decisions, receipt).map_err(|error| error.to_message())?;
+            explanation.add_to(stage).map_err(|error| error.to_message())?;
         }
         let sheet = image_review::sheet(plan, study, console.language());
-        steward_files.reserve(&outcome.document(study), sheet)?;
+        let document = outcome.document(study);
+        steward_files = StewardFiles::stage(stage, args, &document, sheet, console.language())
+            .map_err(|error| error.to_message())?;
+
+        // What goes to a database or a pipe cannot be taken back, so all files have their room now.
+        let folder = stage.path();
         if args.by_patient {
             dataset::group_images_by_patient(receipt, folder).map_err(|error| {
                 message!(error, "--by-patient: {error}", "--by-patient：{error}")
@@ -118,8 +139,13 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
         })
     };
     let job = job(&args.run, &cancelled, &progress);
-    let outcome =
-        dataset::deidentify_and_approve(&request, &args.out, args.overwrite, &job, &mut deliver);
+    let outcome = dataset::deidentify_and_approve(
+        &request,
+        folders(args),
+        args.overwrite,
+        &job,
+        &mut deliver,
+    );
     bar.finish_and_clear();
     let outcome = match outcome {
         Err(DatasetError::Refused { reasons, report, measurement }) => {
@@ -130,13 +156,12 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
     };
     let (document, delivery) = (outcome.document(study), outcome.delivery_counts());
     let released = outcome.released;
-    explanation.map(Explanation::finish).transpose()?;
-    let (steward, sheet) = steward_files.write(&document)?;
+    let StewardFiles { report: steward, sheet } = steward_files;
     let (receipt, figures) = (&released.receipt, &released.figures);
     if args.json {
         return console.json(&json!({
             "draft": document.draft,
-            "out": args.out,
+            "out": folders(args).choose(document.draft),
             "plan": plan.head.name,
             "plan_version": plan.head.version,
             "plan_sha256": hex::encode(receipt.plan_sha256),
@@ -198,8 +223,12 @@ impl<L: Args> Success<'_, L> {
         self.ending(console);
     }
 
+    fn out(&self) -> &Path {
+        folders(self.args).choose(self.document.draft)
+    }
+
     fn opening(&self, console: &Console) {
-        choices(self.args, self.plan, console);
+        choices(self.out(), self.plan, console);
         extract_summary::records(self.released, self.args.verbose, console);
         extract_summary::joins(&self.released.report, self.args.verbose, console);
         summary(self.released, self.plan, console);
@@ -219,8 +248,8 @@ impl<L: Args> Success<'_, L> {
 }
 
 /// Names the plan and the folder, both of which have defaults.
-fn choices(args: &DeidArgs<impl Args>, plan: &Plan, console: &Console) {
-    let (name, out) = (&plan.head.name, args.out.display());
+fn choices(out: &Path, plan: &Plan, console: &Console) {
+    let (name, out) = (&plan.head.name, out.display());
     console.warn(console.say(
         format!("Written to the folder `{out}`, under the plan `{name}`:"),
         format!("已按方案 `{name}` 写入文件夹 `{out}`："),
@@ -268,26 +297,32 @@ fn next_step(document: &Document, args: &DeidArgs<impl Args>, console: &Console)
             "下一步：阅读报告，修改方案后重新运行。",
         ));
     }
+    let out = folders(args).choose(document.draft);
     let has_questions = document.conclusion.as_ref().is_some_and(|found| found.open_questions > 0);
     let command = if document.draft || has_questions {
-        console.wrapped(console.text(
-            "Next: confirm the columns, then repeat this run with --schema and --overwrite:",
-            "下一步：用以下命令确认各列，再加上 --schema 和 --overwrite 重新运行：",
+        // A release needs no permission to go beside a draft.
+        let (en, zh) = match out == folders(args).release {
+            true => (" and --overwrite", "和 --overwrite "),
+            false => ("", ""),
+        };
+        console.wrapped(console.say(
+            format!("Next: confirm the columns, then repeat this run with --schema{en}:"),
+            format!("下一步：用以下命令确认各列，再加上 --schema {zh}重新运行："),
         ));
-        let beside = || beside_release(&args.out, ".dictionary.toml");
+        let beside = || beside_release(out, ".dictionary.toml");
         next_command::review(args, &args.schema.clone().unwrap_or_else(beside))
     } else if matches!(document.sharing(), Sharing::Unmeasured | Sharing::JudgeFirst) {
         console.wrapped(console.text(
             "Next: judge the risk before the report is signed. Anyone can check the folder:",
             "下一步：先判断风险，再签署报告。任何人都可以核验该文件夹：",
         ));
-        next_command::verify(&args.out)
+        next_command::verify(out)
     } else {
         console.wrapped(console.text(
             "Next: have the report signed, and hand over the folder. Anyone can check it:",
             "下一步：请负责人签署报告，再交付该文件夹。任何人都可以核验它：",
         ));
-        next_command::verify(&args.out)
+        next_command::verify(out)
     };
     console.note(format_args!("  {command}"));
 }
@@ -303,7 +338,7 @@ fn options(args: &DeidArgs<impl Args>) -> Result<RunOptions, Failure> {
     options.subject.clone_from(&args.subject);
     options.need.clone_from(&args.need);
     options.schema = args.schema.as_deref().map(|path| load_schema(Some(path))).transpose()?;
-    options.require_confirmed = args.require_confirmed;
+    options.require_confirmed = refuses_draft(args);
     options.require_reviewed = args.require_reviewed;
     options.seed = args.seed.as_ref().map(|seed| seed.0);
     options.recipient = args.recipient.unwrap_or_default();
@@ -327,7 +362,8 @@ fn begin_explanation(args: &DeidArgs<impl Args>) -> Result<Option<Explanation>, 
     let plan = PathBuf::from(&args.plan);
     let read = args.inputs.iter().chain(&args.earlier).chain(&args.known).chain(&args.key);
     let read = read.chain(&args.patients).chain(&args.crosswalk).chain(&args.needs);
-    let others: Vec<&PathBuf> = read.chain([&plan, &args.out]).collect();
+    let [release, draft] = [false, true].map(|it| folders(args).choose(it).to_owned());
+    let others: Vec<&PathBuf> = read.chain([&plan, &release, &draft]).collect();
     let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     args.explain.as_deref().map(begin).transpose()
 }
@@ -434,7 +470,10 @@ fn warnings(released: &Released, is_draft: bool, console: &Console) {
     }
     lines.extend(extract_summary::unsettled(&released.report, is_draft, console));
     if !lines.is_empty() {
-        console.note(console.text("\nCheck before you sign:", "\n签署前请核对："));
+        console.note(match is_draft {
+            true => console.text("\nTo check:", "\n请核对："),
+            false => console.text("\nCheck before you sign:", "\n签署前请核对："),
+        });
     }
     lines.iter().for_each(|line| console.warn(format_args!("  {line}")));
 }

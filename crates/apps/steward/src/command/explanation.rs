@@ -1,7 +1,7 @@
 //! The file of `--explain` in `clean-text` and `deid`: a line of JSON for each decision.
 
 use std::collections::BTreeMap;
-use std::io::{self, BufWriter, Write as _};
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::decisions::{Decided, Decisions};
@@ -9,20 +9,20 @@ use medveil_deid_core::receipt::Receipt;
 use medveil_errors::{Coded, Message, message};
 use medveil_notes::{Decision, Reason};
 use medveil_platform::paths;
-use medveil_platform::private::StagedFile;
-use medveil_run::temporary::PrivateFolder;
-use medveil_run::{Format, resolved};
+use medveil_run::{Format, SideFile, Stage, resolved};
+use medveil_scratch::Spool;
 use serde_json::{Value, json};
 
 use crate::failure::Failure;
 
 /// An explanation that is being written. Only its owner can read it, and nothing is left of it
-/// unless it is finished.
+/// unless its stage is published.
 pub(super) struct Explanation {
-    file: BufWriter<StagedFile>,
+    file: SideFile,
+    /// They may quote patient data.
+    lines: Spool,
     path: PathBuf,
     quotes: bool,
-    _folder: PrivateFolder,
 }
 
 impl Explanation {
@@ -46,22 +46,14 @@ impl Explanation {
                 "说明文件仅供本院留存：请选择输入与 --out 之外的位置"
             ));
         }
-        if whole.is_dir() || whole.exists() && !overwrite {
-            return refuse(message!(
-                "output.exists",
-                "it exists; choose another file, or use --overwrite",
-                "已存在；请另选文件，或加上 --overwrite"
-            ));
-        }
-        let folder = PrivateFolder::new_in(whole.parent().unwrap_or(&whole)).map_err(failed)?;
-        let file = StagedFile::new_in(folder.path()).map_err(failed)?;
-        Ok(Explanation { file: BufWriter::new(file), path: whole, quotes, _folder: folder })
+        let file = SideFile::private(path, overwrite).map_err(Failure::invalid)?;
+        Ok(Explanation { file, lines: Spool::temporary(), path: whole, quotes })
     }
 
     /// Adds a decision about the file of this name.
     pub(super) fn add(&mut self, name: &Path, decision: &Decision<'_>) -> io::Result<()> {
         let object = object(&paths::with_slashes(name), Decided::new(decision, self.quotes));
-        writeln!(self.file, "{object}")
+        writeln!(self.lines, "{object}")
     }
 
     /// Adds the decisions of the run that made this receipt.
@@ -81,18 +73,17 @@ impl Explanation {
                     object["place"] = Value::from(&*place.label);
                     object["occurrence"] = (u64::from(place.occurrence) + 1).into();
                 }
-                writeln!(self.file, "{object}")
+                writeln!(self.lines, "{object}")
                     .map_err(|error| cannot_write(&self.path, &error))?;
             }
         }
-        self.file.flush().map_err(|error| cannot_write(&self.path, &error))
+        Ok(())
     }
 
-    /// Puts the file in place.
-    pub(super) fn finish(self) -> Result<(), Failure> {
-        let Explanation { file, path, .. } = self;
-        let file = file.into_inner().map_err(|error| cannot_write(&path, error.error()))?;
-        file.persist(&path).map_err(|error| cannot_write(&path, &error))
+    /// Makes the file appear together with the output.
+    pub(super) fn add_to(self, stage: &mut Stage) -> Result<(), Failure> {
+        let lines = self.lines.finish().map_err(|error| cannot_write(&self.path, &error))?;
+        self.file.with(lines).and_then(|file| stage.add(file)).map_err(Failure::invalid)
     }
 }
 

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use medveil_run::{Released, ScannedInputs, collect_skipped};
+use medveil_errors::Coded;
+use medveil_run::{Loss, Released, ScannedInputs, collect_skipped};
+use medveil_schema::Schema;
 
-use crate::console::Console;
+use crate::console::{Console, printable};
 
 /// Runs `work`, and then names the files and sheets that its readers have skipped.
 pub fn naming_skipped<T>(console: &Console, work: impl FnOnce() -> T) -> T {
@@ -27,6 +29,14 @@ pub fn report_unregistered(inputs: &[std::path::PathBuf]) {
     }
 }
 
+/// Prints the losses that the dictionary accepts.
+pub(super) fn print_accepted(losses: &[Loss], dictionary: &Schema, console: &Console) {
+    for loss in losses {
+        let note = loss.note(dictionary).located(&loss.file);
+        console.warn(printable(note.in_language(console.language())));
+    }
+}
+
 /// Prints each withheld file with its reason, and then the files without data.
 pub(super) fn print_unreleased(released: &Released, console: &Console) {
     let notes: BTreeMap<_, _> = released.notes.iter().map(|(name, notes)| (name, notes)).collect();
@@ -45,8 +55,8 @@ pub(super) fn print_unreleased(released: &Released, console: &Console) {
 
 /// Prints each unreadable file with its reason, and then the files without data.
 pub(super) fn print_unscanned(found: &ScannedInputs, console: &Console) {
-    for (name, reason) in &found.unreadable {
-        let reason = reason.in_language(console.language());
+    for loss in &found.unreadable {
+        let (name, reason) = (&loss.file, loss.cause.in_language(console.language()));
         console.warn(format_args!("{name}: {}{reason}", console.text("not read: ", "未读取：")));
     }
     let reason = console.text("not a data file, skipped", "不是数据文件，已跳过");

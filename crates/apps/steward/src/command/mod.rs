@@ -9,6 +9,7 @@ use medveil_deid_core::study::{MasterKey, day_of_run};
 use medveil_errors::{Coded, Message, message};
 use medveil_platform::private::StagedFile;
 use medveil_run::key_file;
+use medveil_run::temporary::PrivateFolder;
 use medveil_table::Job;
 use zeroize::Zeroizing;
 
@@ -118,8 +119,12 @@ pub fn write_new(
     let folder =
         path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let write = || {
-        let mut file =
-            if secret { StagedFile::new_in(folder) } else { StagedFile::shared_in(folder) }?;
+        // What a kill leaves in a private folder, the next run removes.
+        let home = secret.then(|| PrivateFolder::new_in(folder)).transpose()?;
+        let mut file = match &home {
+            Some(home) => StagedFile::new_in(home.path())?,
+            None => StagedFile::shared_in(folder)?,
+        };
         file.write_all(content)?;
         if overwrite { file.persist(path) } else { file.persist_new(path) }
     };

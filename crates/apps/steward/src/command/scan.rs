@@ -79,7 +79,7 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
         let mut found = json!({ "files": scanned, "resources": Resources::since(start) });
         found["skipped"] = json!(extract.inputs.skipped);
         let unreadable = extract.inputs.unreadable.iter();
-        found["unreadable"] = unreadable.map(|(file, reason)| (file, reason.to_string())).collect();
+        found["unreadable"] = unreadable.map(|loss| (&loss.file, loss.cause.to_string())).collect();
         found["schema"] = json!(extract.schema.tables());
         if args.write_hierarchies.is_some() {
             found["hierarchies"] = json!(written);
@@ -87,8 +87,7 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
         return console.json(&found);
     }
     for file in scanned {
-        let notes =
-            [dataset::notes_on_format(&file.format), dataset::notes_on_hidden(&file.hidden)];
+        let notes = [dataset::notes_on_format(&file.format), file.hidden.notes()];
         for note in notes.concat() {
             console.warn(format_args!("{}: {}", file.path, console.text(&note.en, &note.zh)));
         }

@@ -51,7 +51,7 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
             .iter()
             .map(|check| JsonCheck { check, error: check.difference.as_ref().map(error) });
         let mut printed = json!({
-            "holds": result.verdict(), "checks": checks.collect::<Vec<_>>(),
+            "holds": result.verdict(), "draft": result.draft, "checks": checks.collect::<Vec<_>>(),
             "repeated_by": result.repeated_by, "resources": Resources::since(start),
         });
         if let Some(conclusion) = &result.conclusion {
@@ -90,6 +90,10 @@ fn print(result: &Verification, is_repeated: bool, console: &Console) -> Result<
         .say(format!("{held} of {all} checks hold."), format!("{all} 项检查中有 {held} 项成立。"));
     let meaning = match (result.holds(), is_repeated) {
         (false, _) => "",
+        (true, _) if result.draft => console.text(
+            " The folder is intact, but a draft: its columns are not confirmed. Do not share it.",
+            "文件夹完好，但只是草稿：各列尚未确认，请勿共享。",
+        ),
         (true, true) => console.text(
             " The release is exactly what its plan makes of the raw data.",
             "发布包正是该方案处理原始数据的结果。",

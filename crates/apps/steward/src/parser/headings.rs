@@ -54,7 +54,7 @@ const DEID_OPTIONS: &[Group] = &[
     Group::new(
         "Input",
         "输入",
-        "schema input_formats encoding delimiter no_header skip_rows date_order time_zone",
+        "schema input_formats encoding delimiter header no_header skip_rows date_order time_zone",
     ),
     Group::new("Databases and PACS", "数据库与 PACS", "query table save_extract into"),
     Group::new("Patients", "患者", "subject patients crosswalk"),

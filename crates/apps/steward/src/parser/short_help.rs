@@ -72,12 +72,12 @@ const USUAL_OPTIONS: &[(&str, &str)] = &[
     ("dataset add", "label dir issuer schema mapping plan title description dry-run node account"),
     (
         "contract publish",
-        "label template dataset plan need require-confirmed answers consent min-cohort access \
+        "label template dataset plan need answers consent min-cohort access \
          committee approvals dry-run node account",
     ),
     ("request submit", "ethics-of title aim investigator document select epsilon node account"),
 ];
 
 /// The shared options that all other commands leave out.
-const RARE_OPTIONS: &str = "threads memory max-record encoding delimiter no-header skip-rows \
-                            date-order time-zone save-extract after account-id no-wait";
+const RARE_OPTIONS: &str = "threads memory max-record encoding delimiter header no-header \
+                            skip-rows date-order time-zone save-extract after account-id no-wait";

@@ -1,6 +1,8 @@
 //! Unreadable input leads to a clear message with the place but without values, to exit code 2, and
 //! to no output.
 
+mod losses;
+
 use std::process::Stdio;
 
 use super::{Home, Said};
@@ -139,7 +141,10 @@ fn a_cell_of_10_mb_is_refused_unless_it_is_allowed() {
     let text = format!("pid,note\n{MARK},{cell}\n");
     let home = home();
     home.write("t.csv", &text);
-    home.write("bad.toml", PLAN);
+    home.write(
+        "bad.toml",
+        format!("{PLAN}[[rule]]\nmatch = {{ column = 'note' }}\naction = 'keep'\n"),
+    );
     let args =
         ["deid", "t.csv", "--plan", "bad.toml", "--key", "k.key", "--study", "s", "--out", "out"];
     unusable(&home, &home.run(&args), &["row 2", "longer than 4000000 bytes", "--max-record"]);
@@ -364,7 +369,10 @@ fn signal_during_cleaning(home: &Home, signal: &str, launcher: &str) -> std::pro
     let folder = home.folder.path();
     std::fs::create_dir_all(folder.join("notes")).unwrap();
     for number in 0..200 {
-        home.write(&format!("notes/{number}.txt"), "Seen in clinic, and doing well.\n".repeat(40));
+        home.write(
+            &format!("notes/part{number}.txt"),
+            "Seen in clinic, and doing well.\n".repeat(40),
+        );
     }
     // `env` undoes the test runner's own handling of signals.
     let mut run = std::process::Command::new("env")
@@ -375,7 +383,7 @@ fn signal_during_cleaning(home: &Home, signal: &str, launcher: &str) -> std::pro
         .stderr(Stdio::null())
         .spawn()
         .unwrap();
-    let has_begun = |name: &String| folder.join(name).join("files/0.txt").exists();
+    let has_begun = |name: &String| folder.join(name).join("files/part0.txt").exists();
     while !home.names().iter().any(has_begun) {
         assert!(run.try_wait().unwrap().is_none(), "the run ended before the signal");
         std::thread::yield_now();
@@ -398,7 +406,7 @@ fn no_signal_leaves_a_partial_folder_for_long() {
     }
     signal_during_cleaning(&home, "-KILL", "nice");
     assert!(has_partial());
-    home.ok(&["clean-text", "notes/0.txt", "--out", "next"]);
+    home.ok(&["clean-text", "notes/part0.txt", "--out", "next"]);
     assert!(!has_partial());
     assert!(signal_during_cleaning(&home, "-HUP", "nohup").success());
 }

@@ -66,8 +66,12 @@ fn a_query_goes_through_every_command_and_back_into_the_database() {
 
         let into = [&asked[..], &["--save-extract", "extract", "--into", his]].concat();
         let plan = ["--plan", "plan.toml", "--key", "k.key", "--study", "s", "--out", "out"];
+        let draft = home.run(&[&["deid"][..], &asked, &["--into", his], &plan].concat());
+        assert!(draft.code == Some(1) && draft.stderr.contains("be a draft"), "{}", draft.all());
+
         // The name of the release is that of the raw table.
-        let said = home.run(&[&["deid"][..], &into, &plan].concat());
+        home.confirm(&asked, "visits.toml");
+        let said = home.run(&[&["deid", "--schema", "visits.toml"][..], &into, &plan].concat());
         assert!(
             said.code == Some(2) && said.stderr.contains("`visits` already exists"),
             "{}",
@@ -77,7 +81,8 @@ fn a_query_goes_through_every_command_and_back_into_the_database() {
         std::fs::remove_dir_all(home.path("extract")).unwrap();
         home.write("released.sql", QUERY);
         let into = [his, "--query", "released.sql", "--save-extract", "extract", "--into", his];
-        home.ok(&[&["deid"][..], &into, &plan].concat());
+        home.confirm(&into[..3], "released.toml");
+        home.ok(&[&["deid", "--schema", "released.toml"][..], &into, &plan].concat());
         let count = "SELECT 1 FROM released WHERE patient_id <> 'P1' AND sex IN ('F', 'M')";
         let mut rows = 0;
         let mut cursor = connection.execute(count, (), None).unwrap().unwrap();
@@ -118,7 +123,9 @@ fn chinese_in_a_query_arrives_and_comes_back_whole() {
         let (his, connection) = database(&home, name, "cli_chinese");
         let query = "SELECT patient_id, '高血压头痛' AS 高血压 FROM visits";
         home.write("头痛.sql", query);
-        home.deid(&[his.as_str(), "--query", "头痛.sql", "--into", his.as_str()], "s", "out");
+        let asked = [his.as_str(), "--query", "头痛.sql"];
+        home.confirm(&asked, "d.toml");
+        home.deid(&[&asked[..], &["--schema", "d.toml", "--into", &his]].concat(), "s", "out");
         let whole = "SELECT 1 FROM 头痛 WHERE 高血压 = '高血压头痛'";
         let mut cursor = connection.execute(whole, (), None).unwrap().unwrap();
         assert!(odbc_api::Cursor::next_row(&mut cursor).unwrap().is_some(), "{name}");

@@ -90,7 +90,7 @@ fn documents_of_a_chinese_stay_shift_together_and_their_patients_are_recoded() {
 }
 
 #[test]
-fn containers_are_cleaned_and_a_damaged_one_does_not_stop_the_folder() {
+fn containers_are_cleaned_once_the_loss_of_a_damaged_one_is_accepted() {
     let home = home();
     home.write("raw/a.rtf", RTF);
     home.write("raw/b.html", "<title>12345678</title><p>患者&#24352;伟，cough");
@@ -99,9 +99,18 @@ fn containers_are_cleaned_and_a_damaged_one_does_not_stop_the_folder() {
     home.write("raw/d.csv", format!("patient_id,note\nP1,{RTF}\n"));
     home.write("raw/a.steward.html", "<p>exact figures");
     home.write("raw/e.pdf", "%PDF-1.7\n1 0 obj");
-    for said in [release(&home, LIMITED, &[]), home.ok(&["clean-text", "raw", "--out", "clean"])] {
-        assert!(said.stderr.contains("e.pdf: withheld: the PDF file is damaged"), "{}", said.all());
+    let clean = ["clean-text", "raw", "--out", "clean", "--schema", "d.toml"];
+    let said = home.run(&clean[..4]);
+    assert!(said.code == Some(2) && said.stderr.contains("e.pdf: the PDF file is damaged"));
+    assert!(!home.path("clean").exists());
+
+    let answers = ["--by", "Lin", "--accept-loss", "e.pdf", "--set", "unanswered=keep"];
+    home.ok(&[&["review", "raw", "--schema", "d.toml", "--confirm", "all"][..], &answers].concat());
+    let deid = ["deid", "raw", "--plan", LIMITED, "--key", "k.key", "--out", "out"];
+    for said in [home.ok(&[&deid, &clean[4..]].concat()), home.ok(&clean)] {
+        assert!(said.stderr.contains("e.pdf: lost, as Lin accepted: the PDF"), "{}", said.all());
     }
+    home.ok(&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"]);
     assert_eq!(home.text("out/receipt.json").matches("text (extracted)").count(), 2);
     let released = ["out/a.rtf.txt", "out/b.html.txt", "out/c.csv", "out/d.csv"];
     for name in released.iter().chain(&["clean/b.html", "clean/c.jsonl"]) {
@@ -113,10 +122,29 @@ fn containers_are_cleaned_and_a_damaged_one_does_not_stop_the_folder() {
     assert!(rtf.starts_with(r"{\rtf1\ansi\uc1 \u24739?\u-32763?[\u22995?\u21517?]"), "{rtf}");
     assert!(!rtf.contains("12345678"), "{rtf}");
     assert!(!home.path("out/e.pdf.txt").exists() && !home.path("clean/e.pdf.txt").exists());
-    home.write("all.json", format!("[\n{line}]"));
-    home.ok(&["clean-text", "all.json", "--out", "array"]);
-    assert!(home.text("array/all.json").contains("患者[姓名]"));
+    home.write("notes.json", format!("[\n{line}]"));
+    home.ok(&["clean-text", "notes.json", "--out", "array"]);
+    assert!(home.text("array/notes.json").contains("患者[姓名]"));
     assert_eq!(home.run(&["clean-text", "raw/e.pdf", "--out", "alone"]).code, Some(2));
+}
+
+#[test]
+fn cleaned_notes_are_not_named_after_patients() {
+    let home = home();
+    std::fs::create_dir(home.path("raw/Okonkwo")).unwrap();
+    for name in ["discharge.txt", "张伟13812345678.txt", "Okonkwo/letter 7730215.rtf"] {
+        home.write(&format!("raw/{name}"), RTF);
+    }
+    let clean = ["clean-text", "raw", "--key", "k.key", "--out", "clean", "--overwrite", "--json"];
+    let renamed = home.ok(&clean).json()["renamed"].clone();
+    assert_eq!(home.ok(&clean).json()["renamed"], renamed);
+
+    let names: Vec<&String> = renamed.as_object().unwrap().keys().collect();
+    assert!(names[0].starts_with("file-") && names[0].ends_with(".txt"), "{names:?}");
+    assert!(names[1].starts_with("folder-") && names[1].contains("/letter-"), "{names:?}");
+    assert!(names.iter().all(|name| home.path("clean").join(name).is_file()));
+    let written = super::names(&home.path("clean")).join(" ");
+    assert!(written.contains("discharge.txt") && !written.contains(['张', 'O']), "{written}");
 }
 
 #[test]

@@ -28,6 +28,24 @@ fn a_study_takes_only_confirmed_columns_and_knows_its_patients_by_number() {
 
 #[test]
 #[ignore = "needs a sandbox"]
+fn a_table_keeps_its_name_and_its_budget_from_load_to_load() {
+    let home = study();
+    let load = |file: &str, layout: &str| {
+        home.write(file, home.read("raw.csv"));
+        let review = format!("review {file} --schema d.toml --plan study/plan.toml --by Lin");
+        ok(&home, &format!("{review} --confirm all{layout}"));
+        let said = ok(&home, &format!("enclave load study {file} --schema d.toml")).stderr;
+        ok(&home, &format!("enclave kit study --out kit-{file}"));
+        let epsilon = said.split_whitespace().skip_while(|word| *word != "epsilon").nth(1);
+        (crate::names(&home.path(&format!("kit-{file}/data"))), epsilon.unwrap().to_owned())
+    };
+    let first = load("visits_2024-01-31.csv", "");
+    assert_eq!(load("visits_2024-02-29.csv", ""), first);
+    assert_eq!(load("visits_2024-03-31.csv", " --layout visits_2024-03-31.name=stays").0, first.0);
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
 fn a_study_takes_a_workbook() {
     let home = study();
     let mut workbook = rust_xlsxwriter::Workbook::new();

@@ -147,6 +147,12 @@ impl Home {
         self.ok(&[&["deid"], inputs, &options].concat())
     }
 
+    /// Confirms all proposals for the inputs, in the file `dictionary`. Open columns are kept.
+    pub fn confirm(&self, inputs: &[&str], dictionary: &str) {
+        let answers = ["--by", "Lin", "--set", "unanswered=keep", "--confirm", "all"];
+        self.ok(&[&["review"], inputs, &["--schema", dictionary], &answers].concat());
+    }
+
     /// The names of all entries in the folder, sorted.
     pub fn names(&self) -> Vec<String> {
         names(self.folder.path())

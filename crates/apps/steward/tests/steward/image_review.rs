@@ -52,6 +52,42 @@ fn decisions_from_the_contact_sheet_are_applied_counted_and_verified() {
     assert!(!home.path(SHEET).exists());
 }
 
+/// A slice of a CT of this part of the body.
+fn slice(series: u8, number: u8, part: &str) -> Vec<u8> {
+    let mut file = [&[0; 128][..], b"DICM"].concat();
+    for ([group, element], vr, value) in [
+        ([0x02_u16, 0x10_u16], "UI", "1.2.840.10008.1.2.1\0"),
+        ([0x08, 0x16], "UI", "1.2.840.10008.5.1.4.1.1.2\0"),
+        ([0x08, 0x18], "UI", &format!("1.2.{series}.1{number}")),
+        ([0x08, 0x60], "CS", "CT"),
+        ([0x10, 0x20], "LO", "P77302"),
+        ([0x18, 0x15], "CS", part),
+        ([0x20, 0x0e], "UI", &format!("1.2.1{series}")),
+    ] {
+        let length = (value.len() as u16).to_le_bytes();
+        let head = [&group.to_le_bytes(), &element.to_le_bytes(), vr.as_bytes(), &length].concat();
+        file.extend(head.into_iter().chain(value.bytes()));
+    }
+    [&file[..], b"\xe0\x7f\x10\0OW\0\0\x02\0\0\0\0\0"].concat()
+}
+
+#[test]
+fn scans_of_the_head_wait_for_one_answer_for_each_series() {
+    let home = Home::new();
+    std::fs::create_dir(home.path("raw")).unwrap();
+    for (series, part) in [(1, "HEAD"), (2, "HEAD"), (3, "KNEE")] {
+        (0..3)
+            .for_each(|at| home.write(&format!("raw/{series}-{at}.dcm"), slice(series, at, part)));
+    }
+    let said = deid(&home, &[]).all();
+    assert!(said.contains("9 -> 3 records") && said.contains("may show a face"), "{said}");
+
+    let [first, second] = pending(&home).try_into().unwrap();
+    let said = decide(&home, &format!("keep {first}\nreject {second}")).all();
+    assert!(said.contains("9 -> 6 records") && !home.path(SHEET).exists(), "{said}");
+    home.ok(&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"]);
+}
+
 #[test]
 fn decisions_that_are_malformed_contradictory_or_for_other_images_are_refused() {
     let home = first_run();

@@ -195,6 +195,9 @@ fn what_is_kept_leaves_byte_for_byte() {
     home.write("gb.csv", gb);
     home.write("utf8.csv", utf8);
     home.write("last.csv", "patient_id,x\nP1,00\nP1,\"\"");
+    let keep = |column| format!("[[rule]]\nmatch = {{ column = '{column}' }}\naction = 'keep'\n");
+    let rules = ["姓名", "code", "n", "day", "x"].map(keep).concat();
+    home.write("plan.toml", home.text("plan.toml") + &rules);
     home.deid(&["gb.csv", "utf8.csv", "last.csv"], "a", "out");
     for (name, raw) in [("gb.csv", &gb[..]), ("utf8.csv", utf8.as_bytes())] {
         let released = home.read(&format!("out/{name}"));

@@ -6,6 +6,7 @@ mod bad_input;
 mod databases;
 mod deliveries;
 mod documents;
+mod drafts;
 mod enclave;
 mod error_codes;
 mod hierarchies;
@@ -13,6 +14,9 @@ mod home;
 mod identity;
 mod image_review;
 mod images;
+#[cfg(unix)]
+mod kills;
+mod layouts;
 mod life;
 mod needs;
 mod notes;
@@ -26,6 +30,7 @@ mod refusal_model;
 mod reports;
 #[cfg(target_os = "linux")]
 mod resources;
+mod selection;
 mod sheets;
 mod stored;
 mod tampering;

@@ -194,7 +194,8 @@ fn unlisted_items_do_not_count_as_suppressed() {
 #[test]
 fn a_table_that_stays_still_tells_which_names_texts_must_lose() {
     let home = export();
-    release(&home, COHORT, &list("", &["note"]));
+    home.confirm(&["raw"], "d.toml");
+    release(&home, &format!("{COHORT} --schema d.toml"), &list("", &["note"]));
     assert_eq!(headers(&home), ["patient_id,note"]);
     let notes = home.text("out/visits.csv");
     assert!(notes.contains("cough") && !notes.contains("zarvath"));

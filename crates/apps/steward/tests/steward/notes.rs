@@ -5,21 +5,24 @@ use super::Home;
 #[test]
 fn a_folder_of_notes_is_cleaned_file_by_file() {
     let home = Home::new();
-    std::fs::create_dir_all(home.path("notes/ward")).unwrap();
+    std::fs::create_dir_all(home.path("notes/nursing")).unwrap();
     home.write("notes/a.txt", "患者冷清秋，电话13812345678，诊断霍奇金淋巴瘤。\n");
-    home.write("notes/ward/b.txt", "Mrs. Okonkwo was seen on 3/4/2024. Foley catheter removed.\n");
-    home.write("notes/ward/picture.png", "none");
+    home.write(
+        "notes/nursing/b.txt",
+        "Mrs. Okonkwo was seen on 3/4/2024. Foley catheter removed.\n",
+    );
+    home.write("notes/nursing/picture.png", "none");
     home.write("staff.txt", "冷清秋\nAda Okonkwo\n");
     let args = ["clean-text", "notes", "--known", "staff.txt", "--out", "clean", "--json"];
     let said = home.ok(&args).json();
     assert_eq!((said["files"].as_u64(), said["removed"]["phone"].as_u64()), (Some(2), Some(1)));
     assert_eq!(home.text("clean/a.txt"), "患者[姓名]，电话[电话号码]，诊断霍奇金淋巴瘤。\n");
-    let note = home.text("clean/ward/b.txt");
+    let note = home.text("clean/nursing/b.txt");
     assert!(
         note.contains("Foley catheter") && !note.contains("Okonkwo") && !note.contains("3/4"),
         "{note}"
     );
-    assert!(!home.path("clean/ward/picture.png").exists());
+    assert!(!home.path("clean/nursing/picture.png").exists());
 }
 
 #[test]
@@ -45,7 +48,7 @@ fn decisions_about_notes_are_explained_without_their_words_unless_asked() {
     });
     assert_eq!((first, why.lines().count()), (expected, 2));
     assert!(why.is_ascii() && !why.contains("1381"), "{why}");
-    assert!(run(&["why.jsonl"]).stderr.contains("`why.jsonl`: it exists"));
+    assert!(run(&["why.jsonl"]).stderr.contains("why.jsonl: cannot write: exists"));
     assert_eq!(run(&["why.jsonl", "--quote", "--overwrite"]).code, Some(0));
     assert!(home.text("why.jsonl").contains("冷清秋"));
     #[cfg(unix)]

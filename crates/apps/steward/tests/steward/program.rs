@@ -38,9 +38,9 @@ fn a_file_alone_is_enough_and_each_next_command_runs_as_printed() {
         assert!(done.status.success(), "{line}: {done:?}");
     };
     let alone = home.ok(&["deid", file]).stderr;
-    assert!(alone.contains("folder `release`, under the plan `research-cohort`"), "{alone}");
+    assert!(alone.contains("folder `draft`, under the plan `research-cohort`"), "{alone}");
     follow(&alone, "");
-    assert_eq!(home.run(&["deid", file]).code, Some(2), "the release is not replaced");
+    assert_eq!(home.run(&["deid", file]).code, Some(2), "the draft is not replaced");
 
     let draft = home.ok(&["deid", file, "-o", "b", "--delimiter", ",", "--study", "s"]).stderr;
     assert!(draft.ends_with("--schema b.dictionary.toml --delimiter ,\n"), "{draft}");

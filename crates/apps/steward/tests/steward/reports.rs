@@ -82,7 +82,7 @@ fn scan_deid_and_verify_fit_eighty_columns_and_end_with_a_conclusion() {
     let run = |line: &str| {
         let said = home.ok(&line.split(' ').collect::<Vec<_>>()).all();
         // A warning is wrapped only on a terminal, and a command never.
-        let parts = said.split("\n\n").filter(|part| !part.starts_with("Check before"));
+        let parts = said.split("\n\n").filter(|part| !part.starts_with("To check"));
         let mut lines = parts.flat_map(str::lines).filter(|line| !line.contains(crate::PROGRAM));
         assert!(lines.all(|line| line.chars().count() <= 80), "{said}");
         said.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -91,11 +91,11 @@ fn scan_deid_and_verify_fit_eighty_columns_and_end_with_a_conclusion() {
     assert!(scanned.starts_with("Direct identifiers") && !scanned.contains("(+50)"), "{scanned}");
     assert!(run("scan raw/patients.csv --evidence").contains("(+50)"));
     let released = run("deid raw --plan research-cohort --key k.key --out out");
-    let (work, conclusion) = released.split_once("only under a contract").unwrap();
+    let (work, conclusion) = released.split_once("Do not share it.").unwrap();
     assert!(work.contains("Draft: ") && work.contains("Unchanged: "), "{work}");
     assert!(work.contains("Removed: ") && work.contains("resident_id"), "{work}");
     assert!(conclusion.contains("the plan allows 20") && conclusion.contains("Next: "));
-    assert!(run("verify out/receipt.json").contains("The release matches its receipt"));
+    assert!(run("verify out/receipt.json").contains("intact, but a draft"));
 }
 
 #[test]

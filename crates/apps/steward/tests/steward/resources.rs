@@ -42,17 +42,24 @@ fn a_temporary_file_that_cannot_grow_stops_the_run() {
 }
 
 #[test]
-fn a_report_that_cannot_be_written_stops_the_release_and_its_record() {
+fn a_report_that_cannot_be_written_stops_the_release_its_crosswalk_and_its_record() {
+    // The steward's report is the largest file. This limit, in blocks of 512 bytes, stops it alone.
+    let trial = home_with_table();
+    assert_eq!(release_after(&trial, "true", "").code, Some(0));
+    let blocks = trial.read("out.steward.html").len() / 512 - 1;
+    let limit = format!("trap '' XFSZ; ulimit -f {blocks}");
+
     let home = home_with_table();
     home.write("taken.html", "an earlier report");
     for (commands, options, cause) in [
         ("true", "--steward-report taken.html", "output.exists"),
         ("true", "--steward-report in/a.csv/report.html", "report.html"),
-        // The release's own files are smaller than this limit, in blocks of 512 bytes.
-        ("trap '' XFSZ; ulimit -f 130", "", "out.steward.html"),
+        ("true", "--steward-report out/report.html", "report.html"),
+        (&limit, "", "out.steward.html"),
     ] {
-        let said = release_after(&home, commands, options);
+        let said = release_after(&home, commands, &format!("{options} --crosswalk cw.csv"));
         assert_failed_cleanly(&home, &said);
+        assert!(!home.path("cw.csv").exists());
         assert!(said.all().contains(cause), "{}", said.all());
         assert!(!home.path("k.key.studies").exists());
     }

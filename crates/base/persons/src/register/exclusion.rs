@@ -39,8 +39,13 @@ impl Exclusion {
 
     /// The same for a number that may be that of a visit.
     pub fn has_number_or_visit(&self, number: &str) -> bool {
+        self.has_number(number) || self.has_visit(number)
+    }
+
+    /// Whether this is the number of a visit of a patient who has withdrawn.
+    pub fn has_visit(&self, number: &str) -> bool {
         let has_visit = |tag| self.visits.range((tag, 0)..=(tag, PatientKey::MAX)).next().is_some();
-        self.has_number(number) || tag(number).is_some_and(has_visit)
+        tag(number).is_some_and(has_visit)
     }
 
     /// The exclusion of these patients, with the numbers that this one has of them.

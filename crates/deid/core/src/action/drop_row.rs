@@ -1,4 +1,7 @@
 //! The action `drop-row`: records with certain values are not released.
+//!
+//! Its rule selects records, wherever it stands in the plan, and decides nothing about the values
+//! that it reads. Each format asks its [`RowFilter`]s first, and then applies the other rules.
 
 use std::borrow::Cow;
 
@@ -22,7 +25,10 @@ pub struct DropRow {
 pub(super) const METHOD: Method = Method {
     name: "drop-row",
     title: None,
-    summary: Text { en: "drops the whole record", zh: "删除整条记录" },
+    summary: Text {
+        en: "drops whole records first; the other rules decide about the column",
+        zh: "先删除整条记录；该列如何处理由其他规则决定",
+    },
     parameters: &[Parameter {
         name: "values",
         shape: Shape::Any,
@@ -59,17 +65,39 @@ impl Action for DropRow {
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
-        crate::identity::inline::check(site, self.values.iter().map(String::as_str))?;
-        let values = self.values.iter().map(|value| meaning_of(value).into_owned()).collect();
-        Ok(Box::new(DropRow { values }))
+        Ok(Box::new(RowFilter::new(self, site)?))
     }
 }
 
-impl Transform for DropRow {
+/// The test of a rule that [selects records](crate::plan::Rule::selects).
+#[derive(Clone, Debug)]
+pub struct RowFilter {
+    meanings: Vec<String>,
+}
+
+impl RowFilter {
+    /// Binds the action of such a rule to the place that it reads.
+    ///
+    /// # Errors
+    /// Its values are identifiers, which a receipt would quote.
+    pub fn new(action: &dyn Action, site: &Site<'_>) -> Result<RowFilter, ParameterError> {
+        let DropRow { values } = super::parameters(action.parameters())?;
+        crate::identity::inline::check(site, values.iter().map(String::as_str))?;
+        let meanings = values.iter().map(|value| meaning_of(value).into_owned()).collect();
+        Ok(RowFilter { meanings })
+    }
+
+    /// Whether a record with this value stays behind.
+    pub fn drops(&self, value: &str) -> bool {
+        let meaning = meaning_of(value);
+        !value.is_empty()
+            && (self.meanings.is_empty() || self.meanings.iter().any(|it| *it == meaning))
+    }
+}
+
+impl Transform for RowFilter {
     fn apply(&self, cell: &Cell<'_>, _: &mut String) -> Result<Effect, Refusal> {
-        let hit = self.values.is_empty()
-            || self.values.iter().any(|wanted| *wanted == meaning_of(cell.value.0));
-        Ok(if hit { Effect::DropRecord } else { Effect::Kept })
+        Ok(if self.drops(cell.value.0) { Effect::DropRecord } else { Effect::Kept })
     }
 
     fn reads(&self) -> Reads {

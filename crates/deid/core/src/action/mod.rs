@@ -61,6 +61,7 @@ mod truncate;
 pub use clean_pixels::PixelMask;
 pub use clean_text::ShiftedDates;
 pub use document::Document;
+pub use drop_row::RowFilter;
 pub use encrypt::Decryptor;
 pub use generalize::CLASSES;
 pub use merged::Given;
@@ -99,6 +100,7 @@ pub const METHODS: &[&Method] = &[
 ];
 
 // The actions that executors choose or recognise themselves.
+pub const DROP_ROW: &Method = &drop_row::METHOD;
 pub const GENERALIZE: &Method = &generalize::METHOD;
 pub const KEEP: &Method = &keep::METHOD;
 pub const LOOKUP: &Method = &lookup::METHOD;

@@ -11,7 +11,8 @@
 //! Patients whom the source dictionary groups, such as a mother and her baby, share one offset.
 //!
 //! Only days are shifted. The time of day stays, unless `keep-time = false` sets it to midnight. A
-//! time with seconds distinguishes a visit from all others.
+//! time with seconds distinguishes a visit from all others. A zone's offset
+//! [loses its season](write_without_season).
 //!
 //! A placeholder, such as 9999-12-31, stays as it is. A year or a month alone moves as its middle
 //! day does.
@@ -30,7 +31,7 @@ use super::{
     Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
     Site, Tagged, Takes, Transform,
 };
-use crate::code::calendar::Date;
+use crate::code::calendar::{Date, write_without_season};
 use crate::codes::CodeTable;
 use crate::extract::Extract;
 use crate::kind::{Kind, Text};
@@ -266,7 +267,7 @@ impl Tagged for Shifter {
             return Err(Refusal::NoSubject);
         }
         let text = cell.value.text();
-        let date = Date::parse(&text).ok_or(Refusal::NotADate)?;
+        let mut date = Date::parse(&text).ok_or(Refusal::NotADate)?;
         if is_placeholder(date.date) {
             return Ok(Effect::Kept);
         }
@@ -276,20 +277,16 @@ impl Tagged for Shifter {
         {
             return Ok(Effect::Removed);
         }
-        if date.write_shifted(offset, out) {
-            if !self.keep_time && !date.time.is_empty() {
-                // The original time is at the end.
-                out.truncate(out.len() - date.time.len());
-                midnight(date.time, out);
-            }
-            Ok(Effect::Replaced)
-        } else {
-            Err(Refusal::DateOverflow)
+        let mut time = String::new();
+        if !self.keep_time {
+            midnight(date.time, &mut time);
+            date.time = &time;
         }
+        date.write_shifted(offset, out).then_some(Effect::Replaced).ok_or(Refusal::DateOverflow)
     }
 }
 
-/// Writes midnight in the spelling of a time of day, with its offset from UTC.
+/// Writes midnight in the spelling of a time of day, with an offset that tells no season.
 pub(crate) fn midnight(time: &str, out: &mut String) {
     const LATER: [&str; 7] = ["上午", "下午", "中午", "晚上", "早上", "早晨", "傍晚"];
     let period = LATER.iter().find_map(|period| Some((time.find(period)?, period.len())));
@@ -301,12 +298,12 @@ pub(crate) fn midnight(time: &str, out: &mut String) {
     let first = clock.find(|c: char| c.is_ascii_digit()).unwrap_or(0);
     let zone = clock[first..].find(['+', '-']).map_or(clock.len(), |at| first + at);
     let digit = |c: char| if c.is_ascii_digit() { '0' } else { c };
-    out.extend(clock[..zone].chars().map(digit).map(|c| match c {
+    let zeroed = clock[..zone].chars().map(digit).map(|c| match c {
         'P' => 'A',
         'p' => 'a',
         other => other,
-    }));
-    out.push_str(&clock[zone..]);
+    });
+    write_without_season(&String::from_iter(zeroed.chain(clock[zone..].chars())), out);
 }
 
 #[cfg(test)]
@@ -381,6 +378,7 @@ mod tests {
             ("", ""),
             (" 08:31:12", " 00:00:00"),
             ("T08:31:12.345+08:00", "T00:00:00.000+08:00"),
+            ("T23:31:12-04:00", "T00:00:00Z"),
             (" 3:30 PM", " 0:00 AM"),
             (" 下午3时30分", " 凌晨0时00分"),
         ] {

@@ -1,11 +1,10 @@
 //! What a run finds when it links its own input to the joined release.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
 use crate::account::Variable;
+use crate::confirmation::Unconfirmed;
 use crate::plan::{Knows, Plan, ReleaseModel};
 
 /// What a recipient knows about a patient whom they look for in a release.
@@ -156,15 +155,6 @@ pub enum Accuracy {
     AtLeast,
 }
 
-/// The entries of the source dictionary that make a release a draft.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Unconfirmed {
-    /// The number of tables whose patient and joins nobody has confirmed.
-    pub tables: usize,
-    /// The names of the columns, by file.
-    pub columns: BTreeMap<String, BTreeSet<String>>,
-}
-
 /// The risk and the usefulness of all tables of a release together.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
@@ -207,7 +197,7 @@ impl Measurement {
     }
 
     pub fn is_draft(&self) -> bool {
-        self.unconfirmed != Unconfirmed::default()
+        !self.unconfirmed.is_empty()
     }
 
     /// The grades that a report states. Those of a draft are ranges.

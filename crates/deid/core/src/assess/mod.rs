@@ -72,7 +72,6 @@ use followed::Levels;
 pub use joined::{Earlier, EarlierRelease, Join, Joined, required_class};
 pub use measurement::{
     Accuracy, Analysis, Found, Grade, Knowledge, LinkedFigure, Measurement, PatientCount,
-    Unconfirmed,
 };
 pub use medveil_anonymity::classes::{Attack, Classes, Estimate};
 pub(crate) use medveil_anonymity::fingerprint::{self, SEED, both, push, spread};

@@ -53,6 +53,10 @@ pub struct Around {
     pub dates: Order,
     /// Whether lines end in carriage returns alone, as spreadsheets for the Mac write them.
     pub returns: bool,
+    /// The number of rows of the header, if a person has stated it.
+    pub header_rows: Option<u8>,
+    /// Whether a person has stated that rows like totals and remarks are records.
+    pub keeps_totals: bool,
 }
 
 /// The user's statements about a file. Anything else is detected.
@@ -62,6 +66,10 @@ pub struct Hints {
     pub delimiter: Option<u8>,
     /// Whether there is a header.
     pub header: Option<bool>,
+    /// The number of rows of the header: 1 or 2. They name the columns whatever they look like.
+    pub header_rows: Option<u8>,
+    /// Whether rows that look like totals and remarks are records.
+    pub keeps_totals: bool,
     /// The number of rows above the header, or above the first record if there is no header.
     pub skip_rows: Option<u32>,
     /// The order of day, month and year by which to read `03/04/2024`.
@@ -135,7 +143,8 @@ impl Dialect {
         }
         let said = hints.delimiter.or_else(|| said_delimiter(text));
         let delimiter = said.unwrap_or_else(|| detect_delimiter(text));
-        let around = Around { dates: hints.dates, ..Around::default() };
+        let Hints { dates, header_rows, keeps_totals, .. } = hints;
+        let around = Around { dates, header_rows, keeps_totals, ..Around::default() };
         Ok(Dialect { encoding, mark, delimiter, header: hints.header.unwrap_or(true), around })
     }
 
@@ -145,6 +154,8 @@ impl Dialect {
             encoding: Some(self.encoding),
             delimiter: Some(self.delimiter),
             header: Some(self.header),
+            header_rows: self.around.header_rows,
+            keeps_totals: self.around.keeps_totals,
             skip_rows: Some(self.around.above),
             dates: self.around.dates,
             clean: false,
@@ -153,7 +164,13 @@ impl Dialect {
 
     /// The dialect of the release of such a file.
     pub fn released(self) -> Dialect {
-        Dialect { encoding: self.encoding.released(), around: Around::default(), ..self }
+        // What would be misread in the source would be misread in its release.
+        let around = Around {
+            header_rows: self.around.header_rows.and(Some(1)),
+            keeps_totals: self.around.keeps_totals,
+            ..Around::default()
+        };
+        Dialect { encoding: self.encoding.released(), around, ..self }
     }
 
     /// The dialect in words, as reports and receipts name it. The top of this page shows examples.
@@ -291,6 +308,10 @@ const COUNTED: [(&str, &str, Text); 8] = [
 
 /// The words of a description for line ends that are carriage returns alone.
 const RETURNS: &str = "carriage returns as line ends";
+/// Those for a person's statements.
+const ONE_HEADER_ROW: &str = "header as stated";
+const TWO_HEADER_ROWS: &str = "two header rows as stated";
+const TOTALS_KEPT: &str = "totals read as records";
 
 impl Around {
     fn counts(&self) -> [u64; 8] {
@@ -317,13 +338,20 @@ impl Around {
             Order::DayFirst => Some("dates day first".to_owned()),
             Order::YearFirst => Some("dates year first".to_owned()),
         };
-        counted.chain(self.returns.then(|| RETURNS.to_owned())).chain(dates)
+        let header =
+            self.header_rows.map(|rows| if rows > 1 { TWO_HEADER_ROWS } else { ONE_HEADER_ROW });
+        let marks =
+            [self.returns.then_some(RETURNS), header, self.keeps_totals.then_some(TOTALS_KEPT)];
+        counted.chain(marks.into_iter().flatten().map(str::to_owned)).chain(dates)
     }
 
     /// Reads one part of a description. Returns whether it was understood.
     fn read(&mut self, part: &str) -> bool {
         match part {
             RETURNS => self.returns = true,
+            ONE_HEADER_ROW => self.header_rows = Some(1),
+            TWO_HEADER_ROWS => self.header_rows = Some(2),
+            TOTALS_KEPT => self.keeps_totals = true,
             "dates month first" => self.dates = Order::MonthFirst,
             "dates day first" => self.dates = Order::DayFirst,
             "dates year first" => self.dates = Order::YearFirst,
@@ -472,6 +500,7 @@ mod tests {
                     (false, true, Around::default()),
                     (true, false, Around::default()),
                     (false, true, around),
+                    (false, true, Around { header_rows: Some(2), keeps_totals: true, ..around }),
                 ] {
                     let dialect = Dialect { encoding, mark, delimiter, header, around };
                     let text = dialect.describe();

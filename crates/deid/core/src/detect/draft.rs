@@ -8,6 +8,7 @@ use medveil_detect::{ColumnFinding, Language};
 use serde_json::Value;
 
 use crate::action::{Cell, Change, Effect, Secret, Site};
+use crate::confirmation::{DRAFTED_PLAN, DRAFTED_RULE};
 use crate::hierarchy;
 use crate::kind::{Class, Kind};
 use crate::plan::{Plan, ReleaseModel};
@@ -35,8 +36,9 @@ pub fn draft_plan(
     };
     let mut out = format!(
         "# Drafted from a scan. Read each rule before use: detection is a heuristic.\n\
-         # 由扫描结果生成的草稿；识别为启发式方法，使用前请逐条核对。\n\n\
-         [plan]\nname = \"draft\"\nversion = 1\nrelease-model = \"{model}\"\n\
+         # 由扫描结果生成的草稿；识别为启发式方法，使用前请逐条核对。\n\
+         # These rules confirm no column: use `medveil review`. 这些规则不构成对列的确认。\n\n\
+         [plan]\nname = \"{DRAFTED_PLAN}\"\nversion = 1\nrelease-model = \"{model}\"\n\
          # What no rule names is not released. 未列出的列不予发布。\nunmatched = \"drop\"\n"
     );
     let mut written = Vec::new();
@@ -62,6 +64,7 @@ pub fn draft_plan(
         explain(&mut out, finding, kind);
         let _ =
             write!(out, "[[rule]]\nmatch = {{ column = {} }}\naction = {action}\n", quote(name));
+        let _ = writeln!(out, "source = \"{DRAFTED_RULE}\"");
         match kind.class() {
             Class::QuasiIdentifier if action != REDACT => {
                 quasi.push(quote(name));

@@ -13,7 +13,7 @@ use crate::csv::write::write_field;
 
 /// Collects the pseudonyms that a run gives to patients.
 pub struct Crosswalk {
-    path: PathBuf,
+    path: Option<PathBuf>,
     pseudonyms: Mutex<Pseudonyms>,
     text: Mutex<Zeroizing<Vec<u8>>>,
 }
@@ -35,14 +35,14 @@ impl Crosswalk {
     /// The first line of its file.
     pub const HEADER: &str = "identifier,issuer,type,format,patient,pseudonym\n";
 
-    /// An empty crosswalk that is to be saved at `path`.
-    pub fn new(path: PathBuf) -> Crosswalk {
+    /// An empty crosswalk that is to be saved at `path`. Without one, the caller takes it.
+    pub fn new(path: Option<PathBuf>) -> Crosswalk {
         Crosswalk { path, pseudonyms: Mutex::default(), text: Mutex::default() }
     }
 
     /// Its file.
-    pub fn path(&self) -> &Path {
-        &self.path
+    pub fn path(&self) -> Option<&Path> {
+        self.path.as_deref()
     }
 
     /// Forgets the pseudonyms of an abandoned attempt.

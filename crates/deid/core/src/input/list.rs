@@ -3,12 +3,11 @@
 //! Unlike a table of records, a list may lack a header, and no row is dropped as a title or total.
 
 use std::cell::RefCell;
-use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use medveil_errors::{io_error, message};
-use medveil_scratch::Spooled;
+use medveil_scratch::{Content, Spooled};
 use medveil_sheets::Workbook;
 
 use super::text::{decode, is_office_file, read_bytes};
@@ -45,7 +44,7 @@ impl List {
     /// # Errors
     /// The file is unreadable or too large, or has several sheets.
     pub fn open(path: &Path, limit: u64) -> io::Result<List> {
-        List::single(path, &read_bytes(File::open(path)?, limit)?, limit)
+        List::single(path, &read_bytes(Content::open(path)?, limit)?, limit)
     }
 
     /// Like [`open`](List::open), for a file that was uploaded.

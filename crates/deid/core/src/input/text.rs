@@ -1,11 +1,11 @@
 //! Text files in any encoding, and the TOML or JSON in them.
 
-use std::fs::File;
 use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 
 use medveil_errors::{Message, message, parser_error, phrase};
 use medveil_identifiers::name;
+use medveil_scratch::Content;
 use serde::de::DeserializeOwned;
 
 use crate::csv::encoding::{UTF8_MARK, text_of};
@@ -18,7 +18,7 @@ pub const MAX_TEXT_BYTES: u64 = 16 << 20;
 /// # Errors
 /// The file is unreadable, too large or not text. The error has a code and a translation.
 pub fn read_text(path: &Path, limit: u64) -> io::Result<String> {
-    read_text_from(File::open(path)?, limit)
+    read_text_from(Content::open(path)?, limit)
 }
 
 /// Like [`read_text`], for a stream.

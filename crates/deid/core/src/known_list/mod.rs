@@ -10,12 +10,12 @@ mod entries;
 mod tests;
 
 use std::collections::BTreeSet;
-use std::fs::File;
 use std::io;
 use std::path::Path;
 
 use medveil_errors::{Coded, phrase};
 use medveil_notes::{Known, SiteRules};
+use medveil_scratch::Content;
 use sha2::{Digest, Sha256};
 
 use self::entries::Entries;
@@ -57,7 +57,7 @@ impl KnownList {
     /// # Errors
     /// [`KnownListError`].
     pub fn open(path: &Path) -> Result<KnownList, KnownListError> {
-        let (sheets, bytes) = read_bytes(File::open(path)?, MOST_MIB << 20)
+        let (sheets, bytes) = read_bytes(Content::open(path)?, MOST_MIB << 20)
             .and_then(|bytes| Ok((List::sheets(path, &bytes, MOST_MIB << 20, true)?, bytes)))
             .map_err(read_error)?;
         Ok(KnownList::from_sheets(path, &sheets, ReadReport::default())?.with_detected(&bytes))

@@ -30,7 +30,7 @@ impl Obstacle {
             return Some(Obstacle::RemovedByDictionary);
         }
         let column = table.date_with_part(column).map_or(column, |date| &table.columns[date]);
-        let rule = plan.rule_in_table(&table.file, &column.name, column.kind);
+        let rule = plan.rule_for_entry(table, column);
         let action = rule.map(|rule| &*plan.rules[rule].action);
         let is_content = column.kind.is_none() && plan.content_rule(&column.name).is_some();
         let change = match action {

@@ -104,7 +104,7 @@ impl Plan {
 
     /// The action for a kind, if the plan's own gives more than this precision.
     fn coarser(&self, kind: Kind, precision: &Precision) -> Option<Box<dyn Action>> {
-        let own = &*self.rules.iter().find(|rule| rule.matcher == Match::Kind(kind))?.action;
+        let own = &*self.rule_for_kind(kind)?.action;
         let width = width_in_days(own, kind).filter(|_| own.method().change != Change::Shifted);
         let to = match (kind, precision) {
             (_, Precision::Groups(groups)) if keeps(own) => return Some(Box::new(groups.clone())),
@@ -170,7 +170,7 @@ fn names_kind(name: &str, kind: Kind) -> bool {
 }
 
 fn keeps(action: &dyn Action) -> bool {
-    action.method().change == Change::Kept && !action.drops_records()
+    action.method().change == Change::Kept
 }
 
 /// Parses an action that is known to be valid.

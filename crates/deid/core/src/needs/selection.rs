@@ -70,6 +70,10 @@ impl Selection {
         !self.unlisted_tables.contains(file)
     }
 
+    pub(crate) fn leave_out(&mut self, tables: impl IntoIterator<Item = String>) {
+        self.unlisted_tables.extend(tables);
+    }
+
     pub fn has_column(&self, file: &str, column: &str) -> bool {
         self.unlisted_columns.get(file).is_none_or(|unlisted| !unlisted.contains(column))
     }
@@ -81,16 +85,6 @@ impl Selection {
     /// `None` if all rows of the table leave.
     pub fn items(&self, file: &str) -> Option<&ItemsByColumn> {
         self.items.get(file)
-    }
-
-    /// The entries that a person must confirm.
-    pub fn listed_part(&self, schema: &Schema) -> Schema {
-        let mut tables = schema.tables().to_vec();
-        tables.retain(|table| self.has_table(&table.file));
-        for Table { file, columns, .. } in &mut tables {
-            columns.retain(|column| self.has_column(file, &column.name));
-        }
-        Schema::new(tables)
     }
 }
 
@@ -135,8 +129,12 @@ impl<'a> ListedTable<'a> {
             // A release's schema lacks the items that follow their host, so they select nothing.
             let is_needed = !column.follows_host()
                 && needs.variables().any(|(name, _)| Fit::in_table(name, table, column).is_some());
-            if is_needed || excludes_records(plan, table, column) {
+            if is_needed {
                 listed.columns.insert(at);
+            }
+            // The table must be read, or the records of patients who objected would be released.
+            if plan.filters_in_table(&table.file, &column.name, column.kind).next().is_some() {
+                listed.columns.extend(listed.link());
             }
         }
         let whole = listed.columns.clone();
@@ -271,13 +269,6 @@ fn add_keys(tables: &mut [ListedTable<'_>]) {
         listed.columns.extend((0..table.columns.len()).filter(joins).chain(link));
         listed.add_companions();
     }
-}
-
-/// Such a column must be read, or the records of patients who objected would be released.
-fn excludes_records(plan: &Plan, table: &Table, column: &Column) -> bool {
-    let rule = plan.rule_in_table(&table.file, &column.name, column.kind);
-    let action = rule.map(|rule| &plan.rules[rule].action);
-    action.is_some_and(|action| action.drops_records() && !action.method().change.is_token())
 }
 
 /// The column that names the items whose values stand in `values`.

@@ -17,6 +17,9 @@ pub struct Images {
     /// The treatment of images that may have text in their pixels.
     #[serde(skip_serializing_if = "is_default")]
     pub burned_in: BurnedIn,
+    /// The treatment of photographs, and of scans from which a face may be rendered.
+    #[serde(skip_serializing_if = "is_default")]
+    faces: Faces,
 }
 
 /// An option that keeps attributes (PS3.15, E.3.6 to E.3.10).
@@ -51,7 +54,7 @@ pub enum Clean {
     StructuredContent,
     /// Text in pixels is covered.
     PixelData,
-    /// Images that may show a face are withheld.
+    /// Only images that are known to show no face leave, and they declare it.
     RecognizableVisualFeatures,
 }
 
@@ -59,18 +62,33 @@ pub enum Clean {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BurnedIn {
-    /// They are withheld, unless the text could be covered.
+    /// They are withheld, unless a person decides otherwise, or their text can be covered.
     #[default]
     Withhold,
     /// They are released, because someone has looked at them.
     Release,
 }
 
-fn is_default(burned_in: &BurnedIn) -> bool {
-    *burned_in == BurnedIn::Withhold
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Faces {
+    /// They are withheld until a person answers for their series.
+    #[default]
+    Withhold,
+    /// They are released, because the plan's author has answered for all of them.
+    Release,
+}
+
+fn is_default<T: Default + PartialEq>(treatment: &T) -> bool {
+    *treatment == T::default()
 }
 
 impl Images {
+    /// Whether images that may show a face wait for a person.
+    pub fn withholds_faces(&self) -> bool {
+        self.faces == Faces::Withhold
+    }
+
     /// Whether the plan uses this option to keep attributes.
     pub fn retains(&self, option: Retain) -> bool {
         self.retain.contains(&option)

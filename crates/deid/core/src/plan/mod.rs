@@ -32,11 +32,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use medveil_errors::{Coded, Message, phrase};
+use medveil_schema::{Column, Table};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use crate::action::{self, Action, AgeDay};
+use crate::action::{self, Action, AgeDay, Change};
 use crate::cell;
 use crate::code::calendar::Date;
 pub use crate::code::calendar::Order as DateOrder;
@@ -179,6 +180,11 @@ impl Rule {
         self.action.method().name == action::infer::METHOD.name
     }
 
+    /// Whether it only selects records. The values that it reads are left to the other rules.
+    pub fn selects(&self) -> bool {
+        self.action.method() == action::DROP_ROW
+    }
+
     fn links(&self) -> bool {
         self.action.pseudonyms().is_some_and(|pseudonyms| pseudonyms.linked)
     }
@@ -206,6 +212,18 @@ pub enum Match {
 }
 
 impl Match {
+    /// Like [`Match::matches_column`], with a pattern that names the column as `table.column`.
+    fn matches_in_table(&self, file: &str, name: &str, kind: Option<Kind>) -> bool {
+        let table = medveil_schema::table_name(file);
+        let qualified = match self {
+            Match::Column(pattern) if !table.is_empty() => pattern.strip_prefix(table),
+            _ => None,
+        };
+        let column = qualified.and_then(|rest| rest.strip_prefix('.'));
+        self.matches_column(name, kind)
+            || column.is_some_and(|column| glob(&cell::header(column), &cell::header(name)))
+    }
+
     /// Whether the rule applies to a column with this name and kind.
     pub fn matches_column(&self, name: &str, kind: Option<Kind>) -> bool {
         match self {
@@ -417,22 +435,63 @@ impl Plan {
 
     /// Like [`Plan::rule_for_column`], with the rules that name the column as `table.column`.
     pub fn rule_in_table(&self, file: &str, name: &str, kind: Option<Kind>) -> Option<usize> {
-        let table = medveil_schema::table_name(file);
-        let is_qualified = |rule: &Rule| {
-            let Match::Column(pattern) = &rule.matcher else { return false };
-            let column = pattern.strip_prefix(table).and_then(|rest| rest.strip_prefix('.'));
-            column.is_some_and(|column| {
-                !table.is_empty() && glob(&cell::header(column), &cell::header(name))
-            })
-        };
-        let matches = |rule: &Rule| rule.matcher.matches_column(name, kind) || is_qualified(rule);
         let is_own = |rule: &Rule| {
-            matches(rule)
+            rule.matcher.matches_in_table(file, name, kind)
                 && !rule.infers()
                 && !self.skips(rule, file, name, kind)
                 && rule.need().is_none()
         };
         self.narrowed((file, name, kind), self.rules.iter().position(is_own))
+    }
+
+    /// The rule for an entry of a source dictionary. The patient's column, and a number by which
+    /// tables join, get pseudonyms where the rule for their kind would not tell patients apart.
+    pub fn rule_for_entry(&self, table: &Table, column: &Column) -> Option<usize> {
+        let own = self.rule_in_table(&table.file, &column.name, column.kind);
+        let is_patient = table.through.is_none() && table.link() == Some(column);
+        let is_number = |kind: Kind| kind.namespace() == Kind::UniqueId.namespace();
+        let is_direct = column.kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
+
+        let needs_pseudonym = match own.map(|rule| &self.rules[rule]) {
+            // A rule for the column, or for numbers of records, is the plan's word on such keys.
+            _ if column.kind.is_some_and(is_number) => false,
+            Some(rule) if !matches!(rule.matcher, Match::Kind(_)) => false,
+            Some(rule) if rule.action.method().change == Change::Removed => {
+                is_patient || column.key.is_some()
+            }
+            Some(rule) => is_patient && !is_direct && !rule.action.method().change.is_token(),
+            None => is_patient,
+        };
+        let pseudonyms = [Kind::UniqueId, Kind::PatientId].into_iter().filter(|_| needs_pseudonym);
+        let mut pseudonyms = pseudonyms.filter_map(|kind| self.rule_for_column("", Some(kind)));
+        pseudonyms.find(|rule| self.rules[*rule].action.method().change.is_token()).or(own)
+    }
+
+    /// The first rule that decides about all values of a kind.
+    pub fn rule_for_kind(&self, kind: Kind) -> Option<&Rule> {
+        self.rules.iter().find(|rule| rule.matcher == Match::Kind(kind) && !rule.selects())
+    }
+
+    /// The rules that select records, with their indexes.
+    pub fn filters(&self) -> impl Iterator<Item = (usize, &Rule)> {
+        self.rules.iter().enumerate().filter(|(_, rule)| rule.selects())
+    }
+
+    /// The rules that select a table's rows by one of its columns.
+    pub fn filters_in_table(
+        &self,
+        file: &str,
+        name: &str,
+        kind: Option<Kind>,
+    ) -> impl Iterator<Item = &Rule> {
+        let filters = self.filters().map(|(_, rule)| rule);
+        filters.filter(move |rule| rule.matcher.matches_in_table(file, name, kind))
+    }
+
+    /// Whether the values of a column decide which rows leave.
+    pub fn drops_rows_by(&self, file: &str, name: &str, kind: Option<Kind>) -> bool {
+        let own = self.rule_in_table(file, name, kind).map(|rule| &self.rules[rule]);
+        self.filters_in_table(file, name, kind).chain(own).any(|rule| rule.action.drops_records())
     }
 
     /// The rule that keeps a column of study content, if there is one.

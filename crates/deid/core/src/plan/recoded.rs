@@ -23,7 +23,8 @@ impl Rule {
 impl Plan {
     /// Whether a rule that matches a variable leaves it to the later rules.
     pub fn skips(&self, rule: &Rule, table: &str, name: &str, kind: Option<Kind>) -> bool {
-        rule.is_conditional() && self.category_by(&*rule.action, table, name, kind).is_none()
+        rule.selects()
+            || rule.is_conditional() && self.category_by(&*rule.action, table, name, kind).is_none()
     }
 
     /// What replaces the action on a recoded column, if anything does.

@@ -444,6 +444,12 @@ fn images() -> Value {
                 "description": "What happens to images that may have text in their pixels. · \
                     像素中可能含文字的图像如何处理。",
             },
+            "faces": {
+                "enum": ["withhold", "release"],
+                "default": "withhold",
+                "description": "What happens to images that may show a face. · \
+                    可能显示面部的图像如何处理。",
+            },
         },
     })
 }

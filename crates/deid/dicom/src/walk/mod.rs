@@ -221,7 +221,7 @@ impl Walk<'_, '_> {
         decision: Decision,
     ) -> Result<(), Stop> {
         let (start, copied) = (self.out.bytes.len(), self.out.copied.len());
-        // The rule comes first, because it may drop the image.
+        // The rule comes first, because a roster may drop the image.
         self.follow_rule(element, end, encoding, letters, decision)?;
         if self.executor.recoder.is_some()
             && recode::repeats_attribute(element.tag, !self.path.is_empty())

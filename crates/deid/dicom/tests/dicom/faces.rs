@@ -1,15 +1,17 @@
-//! Tests the option Clean Recognizable Visual Features.
+//! Objects that may show a face, by default and with Clean Recognizable Visual Features.
 
 use medveil_dicom::{Outcome, Withheld};
 
 use crate::common::{element, holds, plan, released, run, value, with};
 
 const OPTION: &str = "[dicom]\nclean = [\"recognizable-visual-features\"]\n";
+const RELEASE: &str = "[dicom]\nfaces = \"release\"\n";
 
 const CLASS: u32 = 0x0008_0016;
 const MODALITY: u32 = 0x0008_0060;
 const DESCRIPTION: u32 = 0x0008_103e;
 const PART: u32 = 0x0018_0015;
+const POSITION: u32 = 0x0020_0032;
 const FEATURES: u32 = 0x0028_0302;
 
 /// A slice of tomography, unless these attributes say otherwise.
@@ -18,6 +20,7 @@ fn image(attributes: &[(u32, &str)]) -> Vec<u8> {
         let vr = match *tag {
             CLASS => "UI",
             DESCRIPTION => "LO",
+            POSITION => "DS",
             _ => "CS",
         };
         element(*tag, vr, text.as_bytes())
@@ -33,6 +36,26 @@ fn withheld(file: &[u8]) -> Option<Withheld> {
     match run(&plan(OPTION), file).unwrap() {
         Outcome::Withheld(reason) => Some(reason),
         _ => None,
+    }
+}
+
+#[test]
+fn every_plan_withholds_the_head_and_volumes_of_an_unknown_part() {
+    let position = (POSITION, "0\\0\\0");
+    for (attributes, waits) in [
+        (&[(PART, "HEAD")][..], true),
+        (&[(PART, "TMJ")], true),
+        (&[(DESCRIPTION, "头颅平扫")], true),
+        (&[(PART, "CHEST"), (DESCRIPTION, "Brain 5 mm")], true),
+        (&[(DESCRIPTION, "t1_mprage_sag"), position], true),
+        (&[(MODALITY, "XC")], true),
+        (&[(DESCRIPTION, "COR PD Rt Knee"), position], false),
+        (&[(DESCRIPTION, "胸部平扫"), position], false),
+        (&[(MODALITY, "DX"), (PART, "SKULL")], false),
+        (&[(PART, "HEAD"), (FEATURES, "NO")], false),
+    ] {
+        let is_withheld = |options| matches!(run(&plan(options), &image(attributes)), Ok(Outcome::Withheld(it)) if it.is_face());
+        assert_eq!((is_withheld(""), is_withheld(RELEASE)), (waits, false), "{attributes:?}");
     }
 }
 
@@ -81,7 +104,7 @@ fn only_an_image_that_was_judged_claims_the_option() {
     let (_, judged) = released(&plan(OPTION), &image(&[(PART, "CHEST")]));
     assert!(holds(&judged, "113102"));
     assert_eq!(value(&judged, FEATURES).as_deref(), Some("NO"));
-    let (_, other) = released(&plan(""), &image(&[(PART, "HEAD"), (FEATURES, "YES")]));
+    let (_, other) = released(&plan(RELEASE), &image(&[(PART, "HEAD"), (FEATURES, "YES")]));
     assert!(!holds(&other, "113102"));
     assert_eq!(value(&other, FEATURES).as_deref(), Some("YES"));
 }

@@ -1,9 +1,10 @@
 //! Tests how a plan treats attributes.
 
 use medveil_deid_core::plan::{Plan, builtin};
+use medveil_dicom::Outcome;
 
 use crate::common::{
-    EXPLICIT, element, file, holds, item, patient, plan, released, rule, value, with,
+    EXPLICIT, element, file, holds, item, patient, plan, released, rule, run, value, with,
 };
 
 #[test]
@@ -159,11 +160,19 @@ fn a_creator_that_stands_twice_in_an_item_keeps_nothing() {
 }
 
 #[test]
-fn modified_dates_keep_the_offset_of_the_time_zone() {
+fn modified_dates_lose_the_offset_that_tells_their_season() {
     let plan = plan("[dicom]\nretain = [\"modified-dates\"]\n");
-    let (_, out) = released(&plan, &with(&[element(0x0008_0201, "SH", b"+0800")]));
-    assert_eq!(value(&out, 0x0008_0201).as_deref(), Some("+0800"));
+    let (_, out) = released(&plan, &with(&[element(0x0008_0201, "SH", b"-0400")]));
+    assert_eq!(value(&out, 0x0008_0201), None);
     assert!(!holds(&out, "20240105") && holds(&out, "113107"));
+}
+
+#[test]
+fn an_attribute_that_selects_images_is_left_to_the_profile() {
+    let plan = plan(&rule("dicom = 'PatientComments'", "{ drop-row = { values = ['phantom'] } }"));
+    let commented = |text: &[u8]| with(&[element(0x0010_4000, "LT", text)]);
+    assert!(matches!(run(&plan, &commented(b"PHANTOM ")), Ok(Outcome::Dropped)));
+    assert!(!holds(&released(&plan, &commented(b"Zarvath ")).1, "Zarvath"));
 }
 
 #[test]

@@ -1,11 +1,14 @@
-//! The text of a web page, without its title, scripts, comments and attributes.
+//! The text of a web page, as a browser shows it: without scripts, attributes and hidden parts.
 
+mod sheet;
 mod styles;
+mod visibility;
 
 use std::borrow::Cow;
 
 use html5gum::{DefaultEmitter, StartTag, Token, Tokenizer};
 
+use self::sheet::StyleSheet;
 use self::styles::Styles;
 use crate::draft::Draft;
 use crate::xml;
@@ -23,7 +26,7 @@ pub(crate) fn extract(html: &str) -> Draft {
     let mut emitter = DefaultEmitter::default();
     emitter.naively_switch_states(true);
     let (mut out, mut skipped) = (Draft::default(), None);
-    let mut styles = Styles::default();
+    let mut styles = Styles::new(style_sheet(&html));
     let (mut is_preformatted, mut is_in_cell) = (false, false);
     for Ok(token) in Tokenizer::new_with_emitter(&*html, emitter) {
         let (name, start) = match &token {
@@ -32,10 +35,6 @@ pub(crate) fn extract(html: &str) -> Draft {
             Token::String(text) if skipped.is_none() => {
                 let text = String::from_utf8_lossy(text);
                 out.write(&shown(&text, is_preformatted, &out.text), styles.current());
-                continue;
-            }
-            Token::String(sheet) if skipped == Some("style") => {
-                styles.add_sheet(&String::from_utf8_lossy(sheet));
                 continue;
             }
             _ => continue,
@@ -63,6 +62,7 @@ pub(crate) fn extract(html: &str) -> Draft {
             ("br", _) => out.text.push('\n'),
             ("pre" | "textarea", _) => is_preformatted = start.is_some(),
             ("img" | "object" | "embed" | "iframe" | "select", Some(_)) => out.omitted += 1,
+            ("input", Some(tag)) if styles.of("input", tag).1.is_invisible => {}
             ("input", Some(tag)) => out.text.push_str(&input_value(tag)),
             _ => {}
         }
@@ -77,6 +77,26 @@ pub(crate) fn extract(html: &str) -> Draft {
     // An element that is never closed has taken the rest of the page with it.
     out.omitted += usize::from(skipped.is_some());
     out
+}
+
+/// All sheets of a page. They also apply to the elements before them.
+fn style_sheet(html: &str) -> StyleSheet {
+    let mut emitter = DefaultEmitter::default();
+    emitter.naively_switch_states(true);
+    let (mut sheet, mut is_in_sheet) = (StyleSheet::default(), false);
+    for Ok(token) in Tokenizer::new_with_emitter(html, emitter) {
+        match token {
+            Token::StartTag(tag) => {
+                let media = tag.attributes.get(b"media".as_slice());
+                let is_for_print = media.is_some_and(|media| media.eq_ignore_ascii_case(b"print"));
+                is_in_sheet = tag.name.as_slice() == b"style" && !is_for_print;
+            }
+            Token::EndTag(_) => is_in_sheet = false,
+            Token::String(text) if is_in_sheet => sheet.add(&String::from_utf8_lossy(&text)),
+            _ => {}
+        }
+    }
+    sheet
 }
 
 /// Removes XHTML's empty elements, such as `<title/>`, after which HTML expects an end tag.

@@ -1,33 +1,45 @@
-//! The formatting of HTML that changes meaning, from elements, attributes and classes.
+//! The formatting of HTML that changes meaning or hides text, from elements, attributes and rules.
 
 use std::collections::BTreeMap;
 
 use html5gum::StartTag;
 
+use super::sheet::{Element, StyleSheet};
+use super::visibility::Visibility;
 use crate::draft::Style;
 use crate::error::MAX_DEPTH;
 use crate::symbols::SymbolFont;
 
-#[derive(Default)]
 pub(super) struct Styles {
-    /// The declarations for `.name` and `element.name`. Other selectors are ignored.
-    classes: BTreeMap<String, String>,
-    open: Vec<(String, Style)>,
+    sheet: StyleSheet,
+    open: Vec<(Element, Style, Visibility)>,
 }
 
 impl Styles {
-    pub(super) fn current(&self) -> Style {
-        self.open.last().map(|(_, style)| *style).unwrap_or_default()
+    pub(super) fn new(sheet: StyleSheet) -> Styles {
+        Styles { sheet, open: Vec::new() }
     }
 
-    pub(super) fn add_sheet(&mut self, sheet: &str) {
-        for (selectors, declarations) in sheet.split('}').filter_map(|rule| rule.split_once('{')) {
-            let selectors = selectors.rsplit(['/', '\n']).find(|part| !part.trim().is_empty());
-            let selectors = selectors.filter(|_| declarations.len() <= MAX_DECLARATIONS);
-            for selector in selectors.unwrap_or_default().split(',').take(MAX_SELECTORS) {
-                self.classes.insert(selector.trim().to_owned(), declarations.to_owned());
-            }
-        }
+    pub(super) fn current(&self) -> Style {
+        self.open.last().map(|(_, style, _)| *style).unwrap_or_default()
+    }
+
+    /// The style of an element that begins here.
+    pub(super) fn of(&self, name: &str, tag: &StartTag<()>) -> (Element, Style, Visibility) {
+        let element = element(name, tag);
+        let properties = self.properties(&element, tag);
+        let outer = self.open.last().map_or(Visibility::PAGE, |(.., visibility)| *visibility);
+        let visibility = outer.of_child(&properties);
+
+        let has = |name: &str, word: &str| properties.get(name).is_some_and(|it| it.contains(word));
+        let mut style = self.current();
+        style.is_invisible = visibility.is_invisible();
+        style.is_struck |= matches!(name, "s" | "strike" | "del")
+            || has("text-decoration", "line-through")
+            || has("text-decoration-line", "line-through");
+        style.is_raised |= name == "sup" || has("vertical-align", "super");
+        style.font = properties.get("font-family").map_or(style.font, |it| SymbolFont::named(it));
+        (element, style, visibility)
     }
 
     pub(super) fn open(&mut self, name: &str, tag: &StartTag<()>) {
@@ -40,52 +52,80 @@ impl Styles {
         };
         // The end tags of these elements are optional.
         let is_related = |open: &str| siblings.contains(&open) || parents.contains(&open);
-        let nearest = self.open.iter().rposition(|(open, _)| is_related(open));
-        if let Some(at) = nearest.filter(|at| siblings.contains(&&*self.open[*at].0)) {
+        let nearest = self.open.iter().rposition(|(open, ..)| is_related(&open.name));
+        if let Some(at) = nearest.filter(|at| siblings.contains(&&*self.open[*at].0.name)) {
             self.open.truncate(at);
         }
         if tag.self_closing || VOID.split(' ').any(|void| void == name) {
             return;
         }
-        let get = |key: &[u8]| tag.attributes.get(key).map(|value| String::from_utf8_lossy(value));
-        let mut style = self.current();
-        style.is_struck |= matches!(name, "s" | "strike" | "del");
-        style.is_raised |= name == "sup";
-        style.font = get(b"face").map_or(style.font, |face| SymbolFont::named(&face));
-        for class in get(b"class").unwrap_or_default().split_whitespace().take(MAX_SELECTORS) {
-            for selector in [format!(".{class}"), format!("{name}.{class}")] {
-                apply(self.classes.get(&selector).map_or("", String::as_str), &mut style);
-            }
-        }
-        apply(&get(b"style").unwrap_or_default(), &mut style);
+        let opened = self.of(name, tag);
         if self.open.len() == MAX_DEPTH {
             self.open.remove(0);
         }
-        self.open.push((name.to_owned(), style));
+        self.open.push(opened);
     }
 
     pub(super) fn close(&mut self, name: &str) {
-        if let Some(at) = self.open.iter().rposition(|(open, _)| open == name) {
+        if let Some(at) = self.open.iter().rposition(|(open, ..)| open.name == name) {
             self.open.truncate(at);
         }
     }
-}
 
-fn apply(declarations: &str, style: &mut Style) {
-    for (property, value) in declarations.split(';').filter_map(|pair| pair.split_once(':')) {
-        let value = value.to_ascii_lowercase();
-        match &*property.trim().to_ascii_lowercase() {
-            "font-family" => style.font = SymbolFont::named(&value),
-            "vertical-align" => style.is_raised |= value.contains("super"),
-            "text-decoration" | "text-decoration-line" => {
-                style.is_struck |= value.contains("line-through");
-            }
-            _ => {}
+    /// The value that wins for each property: from old attributes, the sheets, and `style`.
+    fn properties(&self, element: &Element, tag: &StartTag<()>) -> BTreeMap<String, String> {
+        let mut properties = BTreeMap::new();
+        for (name, property) in PRESENTATION {
+            properties.extend(attribute(tag, name).map(|value| (property.to_owned(), value)));
         }
+        let is_closed = element.name == "dialog" && attribute(tag, "open").is_none();
+        if is_closed || attribute(tag, "hidden").is_some() {
+            properties.insert("display".into(), "none".into());
+        }
+
+        let own = attribute(tag, "style").unwrap_or_default();
+        let mut blocks = self.sheet.declarations(element, self.open.iter().map(|(it, ..)| it));
+        blocks.push(&own);
+        let all = blocks.iter().flat_map(|block| block.split(';'));
+        let mut all: Vec<_> = all.filter_map(|pair| pair.split_once(':')).collect();
+        all.sort_by_key(|(_, value)| value.contains('!'));
+        for (property, value) in all {
+            let value = value.split('!').next().unwrap_or_default().trim().to_lowercase();
+            let property = match property.trim().to_ascii_lowercase() {
+                short if short == "background" => "background-color".to_owned(),
+                property => property,
+            };
+            properties.insert(property, value);
+        }
+        properties
     }
 }
 
+fn element(name: &str, tag: &StartTag<()>) -> Element {
+    let classes = attribute(tag, "class").unwrap_or_default();
+    let classes = classes.split_whitespace().take(MAX_MARKS).map(|class| format!(".{class}"));
+    let mut marks: Vec<String> = [name.to_owned()].into_iter().chain(classes).collect();
+    marks.extend(attribute(tag, "id").map(|id| format!("#{id}")));
+    for key in tag.attributes.keys().take(MAX_MARKS).map(|key| String::from_utf8_lossy(key)) {
+        marks.push(format!("[{key}]"));
+        marks.extend(attribute(tag, &key).map(|value| format!("[{key}={value}]")));
+    }
+    Element { name: name.to_owned(), marks }
+}
+
+/// The value of an attribute, in lower case.
+fn attribute(tag: &StartTag<()>, name: &str) -> Option<String> {
+    tag.attributes.get(name.as_bytes()).map(|value| String::from_utf8_lossy(value).to_lowercase())
+}
+
+/// The attributes that stand for properties.
+const PRESENTATION: [(&str, &str); 5] = [
+    ("face", "font-family"),
+    ("color", "color"),
+    ("text", "color"),
+    ("bgcolor", "background-color"),
+    ("background", "background-image"),
+];
 const VOID: &str = "area base br col embed hr img input link meta source track wbr";
-/// These bound the work for each element.
-const MAX_SELECTORS: usize = 8;
-const MAX_DECLARATIONS: usize = 1024;
+/// It bounds the work for each element.
+const MAX_MARKS: usize = 16;

@@ -244,5 +244,6 @@ pub(super) const UPRIGHT: (i8, i8) = (-4, 0);
 const MIN_OVERLAPS: usize = 20;
 /// Comparing glyphs with rulings counts against the limit of size, which so limits the time too.
 const COMPARISONS_PER_BYTE: usize = 64;
-const MAX_FRAGMENTS: usize = 200_000;
-const TOO_MANY: DocumentError = DocumentError::TooMany(MAX_FRAGMENTS, "pieces of text on a page");
+pub(super) const MAX_FRAGMENTS: usize = 200_000;
+pub(super) const TOO_MANY: DocumentError =
+    DocumentError::TooMany(MAX_FRAGMENTS, "pieces of text on a page");

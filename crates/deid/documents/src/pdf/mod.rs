@@ -5,22 +5,31 @@
 //! | `streams` | bounded decompression |
 //! | `font` | the characters and widths of glyphs |
 //! | `content` | the operators that place text |
+//! | `brush`, `shape`, `layers`, `annotations` | colours, areas, optional content and overlays |
+//! | `canvas` | the glyphs that a reader sees |
 //! | `rulings` | borders of cells, and strokes through words |
 //! | `layout`, `rows` | words and lines from positions; cells that wrap |
 //! | `columns` | the order of reading where prose has several columns |
 
+mod annotations;
+mod brush;
+mod canvas;
 mod columns;
 mod content;
 mod font;
+mod layers;
 mod layout;
 mod rows;
 mod rulings;
+mod shape;
 mod streams;
 
 use hayro_syntax::object::{Array, Dict, Stream};
 use hayro_syntax::{LoadPdfError, Pdf};
 
 use self::content::{Interpreter, State};
+use self::layers::Layers;
+use self::shape::Bounds;
 use crate::draft::Draft;
 use crate::error::{Budget, DocumentError};
 
@@ -31,7 +40,7 @@ pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
         LoadPdfError::Decryption(_) => DocumentError::Encrypted,
         LoadPdfError::Invalid => DAMAGED,
     })?;
-    let (mut reader, mut out) = (Interpreter::new(budget), Draft::default());
+    let (mut reader, mut out) = (Interpreter::new(budget, Layers::read(&pdf)), Draft::default());
     let mut has_text = false;
     for page in pdf.pages().iter() {
         let parts: Vec<Stream<'_>> = match page.raw().get::<Array<'_>>("Contents") {
@@ -45,13 +54,18 @@ pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
             content.push(b'\n');
         }
         reader.run(&content, page.resources(), State::default(), 0)?;
-        let Draft { text, omitted, .. } = reader.finish_page()?;
+        let annotations = page.raw().get::<Array<'_>>("Annots").unwrap_or_default();
+        for annotation in annotations.iter::<Dict<'_>>() {
+            annotations::paint(&annotation, page.resources(), &mut reader)?;
+        }
+        let shown = page.intersected_crop_box();
+        let Draft { text, omitted, .. } =
+            reader.finish_page(Bounds([shown.x0, shown.y0, shown.x1, shown.y1]))?;
         out.omitted += omitted;
         let (width, height) = page.base_dimensions();
         let is_image = std::mem::take(&mut reader.image_area) > f64::from(width * height) / 2.0;
         has_text |= text.trim().len() > if is_image { MAX_STAMP } else { 0 };
         out.text.extend([&text, "\n\n"]);
-        let annotations = page.raw().get::<Array<'_>>("Annots").unwrap_or_default();
         let is_filled = |field: &Dict<'_>| field.contains_key("V") || field.contains_key("AP");
         out.omitted += annotations.iter::<Dict<'_>>().filter(is_filled).count();
     }

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first error")]
 
 mod cda;
+mod invisible;
 mod json_lines;
 mod pdf;
 mod texts;

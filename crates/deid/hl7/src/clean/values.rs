@@ -27,6 +27,9 @@ impl Walk<'_, '_> {
         value: Range<usize>,
     ) -> Result<Left, Stop> {
         let raw = &self.message.bytes[value.clone()];
+        if let Some(filters) = part.filters {
+            self.select(filters, raw)?;
+        }
         if part.watched && decision.fate == Fate::Keep && raw.len() >= SHORTEST {
             let left = match part.form {
                 // Some systems write names in the place of a code.
@@ -94,6 +97,20 @@ impl Walk<'_, '_> {
             Effect::DropRecord => return Err(Stop::Dropped),
         }
         Ok(if effect == Effect::Removed { Left::Nothing } else { Left::Something })
+    }
+
+    /// Drops the message if a rule selects it by this value.
+    fn select(&mut self, filters: u16, raw: &[u8]) -> Result<(), Stop> {
+        let text = escape::read(raw, &self.separators, self.message.letters);
+        let text = text.unwrap_or_else(|| String::from_utf8_lossy(raw));
+        for (rule, filter) in &self.executor.rules.filters[usize::from(filters)] {
+            self.scratch.tally.met[*rule] = true;
+            // Two quotes state that a value was deleted.
+            if raw != b"\"\"" && filter.drops(text.trim()) {
+                return Err(Stop::Dropped);
+            }
+        }
+        Ok(())
     }
 
     /// Whether a kept value contains an identifier. Values recur in messages, so those that were

@@ -162,6 +162,19 @@ fn a_dropped_message_leaves_nothing() {
 }
 
 #[test]
+fn a_field_that_selects_messages_is_left_to_the_other_rules() {
+    let filter = ("hl7 = \"PID-5\"", "{ drop-row = { values = [\"TEST\"] } }");
+    let redact = ("hl7 = \"PID-5\"", "\"redact\"");
+    for rules in [[filter, redact], [redact, filter]] {
+        let both = ["PID|1||||TEST", "PID|1||||Zarvath"].map(message).concat();
+        let done = run(&plan(KEEP, &rules), both.as_bytes(), &job(1, 1 << 20)).unwrap();
+        assert_eq!(done.outcome.dropped, 1);
+        let released = String::from_utf8(done.out).unwrap();
+        assert!(released.contains("PID|1") && !released.contains("Zarvath"), "{released}");
+    }
+}
+
+#[test]
 fn rules_count_what_they_did() {
     let plan =
         plan("", &[("kind = \"person-name\"", "\"redact\""), ("hl7 = \"PID-8\"", "\"keep\"")]);

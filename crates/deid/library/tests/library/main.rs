@@ -61,7 +61,7 @@ fn an_edited_release_and_another_export_are_noticed() {
     let hospital = Hospital::new();
     let (study, out) = (hospital.study("hipaa-limited-data-set"), hospital.path("out"));
     study.deliver(hospital.export(0..10), &out).unwrap();
-    assert_eq!(study.verify(&out, hospital.export(0..10)), Ok(Verdict::Holds));
+    assert_eq!(study.verify(&out, hospital.export(0..10)), Ok(Verdict::Draft));
     assert!(matches!(study.verify(&out, hospital.export(1..11)), Ok(Verdict::Differs(_))));
 
     let table = out.join("patients.csv");

@@ -20,6 +20,7 @@ use crate::known::Known;
 use crate::language::{EnglishModel, LanguageModel};
 use crate::plain::Plain;
 use crate::squeezed::Squeezed;
+use crate::stamps::ReplacedDates;
 use crate::token::Sort;
 use crate::{Model, Reason, StandIns, demographics, facts, informal, lexicon, markup, shorthand};
 
@@ -356,6 +357,7 @@ impl<'a> Cleaner<'a> {
         let bands_ages = self.scope == Scope::Note && self.demographics.contains(Kind::Age);
         let ages = Ages::new(text, if bands_ages { &found } else { &[] });
         let (mut at, mut previous) = (0, Cow::Borrowed(""));
+        let (first, mut dates) = (out.len(), ReplacedDates::default());
         for finding in &found {
             let (between, piece) = (&text[at..finding.start], &text[finding.start..finding.end]);
             out.push_str(between);
@@ -371,12 +373,18 @@ impl<'a> Cleaner<'a> {
             } else {
                 stand_ins.write(finding.kind, &previous, chinese, out);
             }
+            if is_date || finding.kind == Kind::BirthDate {
+                dates.add(&previous, &out[first..], start - first);
+            }
             if piece.bytes().any(|byte| byte < b' ') && !out[start..].contains(LAYOUT) {
                 out.extend(piece.matches(LAYOUT));
             }
             at = finding.end;
         }
         out.push_str(&text[at..]);
+        if let Some(completed) = dates.complete(&out[first..], chinese) {
+            out.replace_range(first.., &completed);
+        }
         (found, terms)
     }
 }

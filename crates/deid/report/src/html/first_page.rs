@@ -22,7 +22,7 @@ pub(super) fn page(document: &Document) -> Markup {
             (needs::section(conclusion, &Vec::from_iter(lost), Voice::Both))
             (pictogram::section(conclusion, document.report.shift_caveat(), Voice::Both))
         }
-        (checklist.section())
+        (checklist.section(document.draft))
         @if document.draft { (unsigned()) } @else { (signatures(document)) }
     } }
 }
@@ -59,7 +59,7 @@ fn verdict(document: &Document, checklist: &Checklist<'_>) -> Markup {
     let needs = conclusion.filter(|it| !it.sharing().is_refusal()).and_then(Conclusion::needs);
     let (class, mark) = match document.sharing() {
         sharing if sharing.is_refusal() => ("verdict breached", "M7 7 L19 19 M19 7 L7 19"),
-        Sharing::LowRisk if !document.draft => ("verdict met", "M5 13 l6 6 L21 7"),
+        Sharing::LowRisk => ("verdict met", "M5 13 l6 6 L21 7"),
         _ => ("verdict caution", "M13 4 V16 M13 19 V22"),
     };
     html! { section class=(class) {

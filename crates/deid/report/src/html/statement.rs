@@ -41,7 +41,7 @@ pub fn verdict_panel(conclusion: &Conclusion, language: Language) -> Markup {
 fn headline(conclusion: &Conclusion, voice: Voice) -> Markup {
     let class = match conclusion.sharing() {
         sharing if sharing.is_refusal() => "panel alarm",
-        Sharing::LowRisk if !conclusion.is_draft() => "notice good",
+        Sharing::LowRisk => "notice good",
         _ => "notice",
     };
     html! { div class=(class) { strong .sentence { (voice.words(&conclusion.headline())) } } }

@@ -61,7 +61,7 @@ impl<'a> Checklist<'a> {
         html! { @if count > 0 { b { (say(&en, &format!("请阅读下方的 {count} 条警告。"))) } } }
     }
 
-    pub(super) fn section(&self) -> Markup {
+    pub(super) fn section(&self, is_draft: bool) -> Markup {
         html! {
             @if !self.questions.is_empty() {
                 h2 { (say("Open questions", "待确认的问题")) }
@@ -74,7 +74,10 @@ impl<'a> Checklist<'a> {
                 }
             }
             @if !self.warnings.is_empty() {
-                h2 { (say("Before you sign", "签署前须知")) }
+                h2 {
+                    @if is_draft { (say("Warnings", "警告")) }
+                    @else { (say("Before you sign", "签署前须知")) }
+                }
                 ul .warnings {
                     @for (warning, files) in self.warnings.iter().take(SHOWN) {
                         li {

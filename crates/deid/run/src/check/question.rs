@@ -263,7 +263,7 @@ impl Answer {
                 None => table.columns.push(column.clone()),
             }
         }
-        Schema::new(tables.into_values().collect())
+        schema.with_tables(tables.into_values().collect())
     }
 }
 

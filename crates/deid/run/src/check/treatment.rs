@@ -29,8 +29,8 @@ pub(super) enum ActionBasis {
 
 impl<'a> ColumnTreatment<'a> {
     pub(super) fn new(plan: &'a Plan, table: &Table, column: &Column) -> ColumnTreatment<'a> {
-        let rule = plan.rule_in_table(&table.file, &column.name, column.kind);
-        let Some(mut rule) = rule.filter(|_| !column.remove).map(|rule| &plan.rules[rule]) else {
+        let rule = plan.rule_for_entry(table, column);
+        let Some(rule) = rule.filter(|_| !column.remove).map(|rule| &plan.rules[rule]) else {
             let is_content = column.kind.is_none() && plan.content_rule(&column.name).is_some();
             let is_kept = !column.remove && (is_content || plan.head.unmatched == Unmatched::Keep);
             let change = if is_kept { Change::Kept } else { Change::Removed };
@@ -46,14 +46,6 @@ impl<'a> ColumnTreatment<'a> {
             (Match::Kind(_), Some(kind)) => ActionBasis::Kind(kind),
             _ => ActionBasis::Name,
         };
-        // A number by which tables join gets pseudonyms where its kind would be removed.
-        if column.key.is_some()
-            && basis != ActionBasis::Name
-            && rule.action.method().change == Change::Removed
-            && let Some(other) = plan.rule_for_column("", Some(Kind::UniqueId))
-        {
-            rule = &plan.rules[other];
-        }
         ColumnTreatment {
             change: rule.action.method().change,
             action: Some(&*rule.action),

@@ -279,8 +279,9 @@ const TITLE: Text = Text {
          2099-12-31 等占位日期不平移。\n`90+` 等年龄分组以岁为单位。\n",
 };
 const DRAFT: Text = Text {
-    en: "Draft: some kinds or joins below are unconfirmed guesses, so identifiers may remain.",
-    zh: "草稿：下列部分种类或关联仅为推测，尚未确认，数据中可能残留标识符。",
+    en: "Draft: some kinds or joins below are unconfirmed guesses, so identifiers may remain. \
+         Do not share these files.",
+    zh: "草稿：下列部分种类或关联仅为推测，尚未确认，数据中可能残留标识符，请勿共享。",
 };
 const OLDEST: Text = Text {
     en: "Where the oldest are combined, their year of birth is a bound or a typical value, not \

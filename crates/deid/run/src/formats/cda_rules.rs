@@ -21,6 +21,7 @@ use medveil_notes::Known;
 
 use super::cda_flat::FlatDocument;
 use super::cda_labels::Labelled;
+use super::kind_filters::KindFilters;
 use super::texts::BoundRule;
 use crate::error::DatasetError;
 use crate::request::Request;
@@ -28,6 +29,7 @@ use crate::request::Request;
 /// The first rule for each kind.
 pub(super) struct CdaRules {
     by_kind: BTreeMap<Kind, BoundRule>,
+    filters: KindFilters,
     /// The rule for places, bound to the one element in which `Washington` is no town.
     state: Option<BoundRule>,
     /// Whether ages are recoded with their dates.
@@ -80,6 +82,7 @@ impl CdaRules {
         }
         Ok(CdaRules {
             by_kind,
+            filters: KindFilters::new(request)?,
             state: state_rule(request, false)?,
             is_recoded: false,
             unmatched: request.plan.head.unmatched,
@@ -130,6 +133,13 @@ impl CdaRules {
             is_dropped: false,
             outcome: CdaOutcome { patient: patient.to_owned(), ..CdaOutcome::default() },
         };
+        if !self.filters.is_empty() {
+            document.visit(&mut |field| {
+                pass.is_dropped |=
+                    field.kind.is_some_and(|kind| self.filters.drops(kind, field.value));
+            });
+        }
+
         let mut after = people.attributes.clone();
         for (value, (name, kind)) in after.iter_mut().zip(ATTRIBUTES).filter(|(v, _)| !v.is_empty())
         {

@@ -1,6 +1,5 @@
 //! Delimited text. A record is its exact bytes, with its line end.
 
-use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
@@ -13,6 +12,7 @@ use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
+use medveil_scratch::{Content, Storage};
 use medveil_table::{Csv, TableFormat, Written, clean_csv};
 
 use super::FormatError;
@@ -126,7 +126,7 @@ impl CountedCsv {
     fn open(path: &Path, source: Dialect) -> Result<CountedCsv, String> {
         let dialect = source.released();
         let clean = || {
-            let bytes = fs::read(path).map_err(|error| error.to_string())?;
+            let bytes = medveil_scratch::read(path).map_err(|error| error.to_string())?;
             clean_csv(bytes, &source, MAX_RECORD).map_err(|error| error.to_string())
         };
         let cleaned = (source != dialect).then(clean).transpose()?;
@@ -145,7 +145,7 @@ impl CountedCsv {
     fn reader(&self) -> Result<Box<dyn Read + '_>, String> {
         Ok(match &self.cleaned {
             Some(bytes) => Box::new(&bytes[..]),
-            None => Box::new(File::open(&self.path).map_err(|error| error.to_string())?),
+            None => Box::new(Content::open(&self.path).map_err(|error| error.to_string())?),
         })
     }
 }
@@ -170,9 +170,9 @@ impl RecordIndex for CountedCsv {
         if number == self.count { Ok(()) } else { Err(CHANGED.to_owned()) }
     }
 
-    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
+    fn write_part(&self, chosen: &[u64], to: &Path, storage: &Storage) -> Result<(), String> {
         let head = [&UTF8_MARK[..self.dialect.mark_len()], self.header().unwrap_or_default()];
-        write_chosen(self, &head.concat(), chosen, to)
+        write_chosen(self, &head.concat(), chosen, to, storage)
     }
 
     fn patients(&self, column: &str) -> Result<Vec<Option<String>>, String> {

@@ -83,10 +83,10 @@ pub(crate) fn table(path: &Path, name: &str, lines: Content) -> io::Result<Sourc
 pub(super) fn omission(count: usize) -> Option<Warning> {
     let words = Words {
         en: format!(
-            "images, attachments, form fields, struck-out passages, or unknown symbols or \
-                 elements that were left out: {count}"
+            "images, attachments, form fields, struck-out or invisible passages, or unknown \
+             symbols or elements that were left out: {count}"
         ),
-        zh: format!("{count} 处图像、附件、表单域、划去的文字、未知符号或未知元素未予发布"),
+        zh: format!("{count} 处图像、附件、表单域、划去或不可见的文字、未知符号或未知元素未予发布"),
     };
     (count > 0).then_some(Warning { code: "content-omitted", words })
 }

@@ -16,11 +16,13 @@ use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Invalid;
 use medveil_deid_core::relabel::Labeller;
 use medveil_deid_core::study::{Prf, Suite};
-use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms};
+use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms, Withheld};
 use medveil_errors::{Coded, Message};
 use medveil_report::Warning;
+use medveil_scratch::Storage;
 use medveil_table::Written;
 use medveil_words::{Words, words};
 
@@ -30,6 +32,7 @@ use super::recognise::UnknownFile;
 use super::{Format, FormatError, pixel_report};
 use crate::account::assessor_of_patients;
 use crate::error::DatasetError;
+use crate::losses::Loss;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
 use crate::request::Request;
@@ -135,8 +138,9 @@ impl RecordAccess for ImageFiles {
         _: Option<&[u8]>,
         records: &[&[u8]],
         to: &Path,
+        storage: &Storage,
     ) -> Result<(), String> {
-        write_opened(records, to).map_err(|error| error.to_string())
+        write_opened(records, to, storage).map_err(|error| error.to_string())
     }
 
     fn places(&self, record: &[u8]) -> Option<Placed> {
@@ -159,7 +163,7 @@ impl RecordIndex for ImageFolder {
         Ok(())
     }
 
-    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
+    fn write_part(&self, chosen: &[u64], to: &Path, _: &Storage) -> Result<(), String> {
         write_part(&self.0, chosen, to).map_err(|error| error.to_string())
     }
 
@@ -229,7 +233,7 @@ impl RecodableFormat for ImageRun {
         keys: &FileKeys,
         job: &Job<'_>,
     ) -> Result<bool, DatasetError> {
-        let (suite, invalid) = (request.study.suite(), request.plan.head.invalid);
+        let (suite, invalid) = (request.study.suite(), on_damage(request));
         let terms = Terms { executor: &self.executor, suite, keys, invalid };
         medveil_dicom::dry_run(&source.images, &terms, job)?;
         Ok(true)
@@ -258,7 +262,7 @@ impl RecordFormat for ImageRun {
         let folder = place.0.join(&source.name);
         fs::create_dir_all(&folder)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
-        let (suite, invalid) = (request.study.suite(), request.plan.head.invalid);
+        let (suite, invalid) = (request.study.suite(), on_damage(request));
         let terms = Terms { executor: &self.executor, suite, keys, invalid };
         // A dry run has counted them too.
         self.executor.take_lost_documents();
@@ -276,7 +280,8 @@ impl RecordFormat for ImageRun {
             otherwise: ("no rule: DICOM PS3.15, Basic Profile", "profile"),
             loss: done.tally.loss(),
             warnings: pixel_report::warnings(&done.withheld, &pixels),
-            notes: done.withheld.iter().map(note).collect(),
+            notes: notes(&done.withheld),
+            losses: losses(&source.images, &done.withheld),
             input: done.input,
             output: done.output,
             dropped: done.dropped,
@@ -316,21 +321,40 @@ fn lost_documents(count: u64) -> Option<Warning> {
     (count > 0).then_some(Warning { code: "documents-lost", words })
 }
 
-/// The note for the steward on a withheld image, with the reason.
-fn note((name, reason): &(String, Reason)) -> Words {
-    let Words { en, zh } = match reason {
-        Reason::Pixels(it) if it.is_face() => words(it.to_string(), "可能显示面部"),
-        Reason::Pixels(reason @ medveil_dicom::Withheld::Directory) => {
-            words(reason.to_string(), "文件目录（DICOMDIR），其中的文件名在发布包中已改变")
+/// A run passes over damaged images, to name them all as losses. A node has no such list, and so
+/// follows the plan.
+fn on_damage(request: &Request<'_>) -> Invalid {
+    if request.settled.is_empty() { Invalid::Redact } else { request.plan.head.invalid }
+}
+
+/// The cause, if an image was withheld because it cannot be read.
+fn damage(reason: Reason) -> Option<Message> {
+    match reason {
+        Reason::Fault(fault) => Some(fault.to_message()),
+        Reason::Pixels(reason @ Withheld::Unreadable) => {
+            Some(Message::from(reason.words()).or_code("dicom.invalid"))
         }
-        Reason::Pixels(reason) => words(reason.to_string(), "像素中可能含有身份信息"),
-        Reason::Fault(fault) => words(
-            fault.to_string(),
-            format!("文件无法读取（{}）", Words::from(fault.to_message()).zh),
-        ),
+        Reason::Pixels(_) => None,
+    }
+}
+
+fn losses(images: &[Image], withheld: &[(String, Reason)]) -> Vec<Loss> {
+    let loss = |(name, reason): &(String, Reason)| {
+        let at = images.binary_search_by(|image| image.name.cmp(name)).ok()?;
+        Some(Loss::of_image(&images[at], damage(*reason)?))
     };
-    let name = name.escape_debug();
-    Words { en: format!("withheld: {name}: {en}"), zh: format!("未发布：{name}：{zh}") }
+    withheld.iter().filter_map(loss).collect()
+}
+
+/// The notes for the steward on the images that stay because of what they show.
+fn notes(withheld: &[(String, Reason)]) -> Vec<Words> {
+    let note = |(name, reason): &(String, Reason)| {
+        let Reason::Pixels(shown) = reason else { return None };
+        let (name, Words { en, zh }) = (name.escape_debug(), shown.words());
+        let words = words!("withheld: {name}: {en}", "未发布：{name}：{zh}");
+        damage(*reason).is_none().then_some(words)
+    };
+    withheld.iter().filter_map(note).collect()
 }
 
 /// The largest image in bytes, as a file and with its pixels unpacked. Whether an image is released
@@ -349,7 +373,7 @@ fn list(folder: &Path) -> Result<Vec<Image>, String> {
 
 /// The bytes of an image.
 fn read(record: u64, image: &Image) -> Result<Vec<u8>, String> {
-    fs::read(&image.path).map_err(|error| format!("{}: {error}", shown(record)))
+    medveil_scratch::read(&image.path).map_err(|error| format!("{}: {error}", shown(record)))
 }
 
 /// The patient of an image: (0010,0020). An unreadable image has none, and no plan releases it.
@@ -362,7 +386,7 @@ pub fn shown(record: u64) -> String {
     format!("image {} in the order of their names", record + 1)
 }
 
-/// Makes a folder with only these images.
+/// Makes a folder with only these images. They are linked, and so stored as they were.
 fn write_part(images: &[Image], chosen: &[u64], to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for record in chosen {
@@ -373,9 +397,11 @@ fn write_part(images: &[Image], chosen: &[u64], to: &Path) -> io::Result<()> {
 }
 
 /// Makes a folder with opened images.
-fn write_opened(images: &[&[u8]], to: &Path) -> io::Result<()> {
+fn write_opened(images: &[&[u8]], to: &Path, storage: &Storage) -> io::Result<()> {
     fs::create_dir_all(to)?;
-    (0..).zip(images).try_for_each(|(record, image)| fs::write(numbered(to, record), image))
+    (0..)
+        .zip(images)
+        .try_for_each(|(record, image)| storage.write(&numbered(to, record), *image).map(drop))
 }
 
 /// The file of an image in a part. The names have the order of the numbers.

@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
-use std::io::{BufWriter, Write as _};
+use std::io::{self, Write as _};
 use std::ops::Range;
 use std::path::Path;
-use std::{fs, io};
 
 use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_dicom::Image;
+use medveil_scratch::Storage;
 
 use super::Format;
 use crate::source::Source;
@@ -105,10 +105,11 @@ pub trait RecordAccess: Debug + Sync {
         header: Option<&[u8]>,
         records: &[&[u8]],
         to: &Path,
+        storage: &Storage,
     ) -> Result<(), String> {
         let mut bytes = b"\xef\xbb\xbf"[..layout.mark_len()].to_vec();
         bytes.extend(header.into_iter().chain(records.iter().copied()).flatten());
-        fs::write(to, bytes).map_err(|error| error.to_string())
+        storage.write(to, &bytes[..]).map(drop).map_err(|error| error.to_string())
     }
 
     /// Whether a changed file has more records than its old version; `None` if old records are
@@ -159,7 +160,7 @@ pub trait RecordIndex: Send + Sync {
 
     /// Writes a file with only these records. There must be at least one, and the numbers must
     /// increase.
-    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String>;
+    fn write_part(&self, chosen: &[u64], to: &Path, storage: &Storage) -> Result<(), String>;
 
     /// The patient of each record. In a table, `column` names them.
     fn patients(&self, column: &str) -> Result<Vec<Option<String>>, String>;
@@ -200,16 +201,17 @@ pub(super) fn write_chosen(
     head: &[u8],
     chosen: &[u64],
     to: &Path,
+    storage: &Storage,
 ) -> Result<(), String> {
-    let out = fs::File::create(to).map_err(|error| error.to_string())?;
-    let (mut out, mut chosen) = (BufWriter::with_capacity(1 << 18, out), chosen.iter().peekable());
+    let mut out = storage.create(to).map_err(|error| error.to_string())?;
+    let mut chosen = chosen.iter().peekable();
     let mut written = out.write_all(head);
     file.each(&mut |number, record| {
         if chosen.next_if_eq(&&number).is_some() && written.is_ok() {
             written = out.write_all(record);
         }
     })?;
-    written.and_then(|()| out.flush()).map_err(|error| error.to_string())
+    written.and_then(|()| out.finish()).map(drop).map_err(|error| error.to_string())
 }
 
 /// Finds the patient of each record, by the name of a column.
@@ -229,7 +231,7 @@ impl InMemory {
         split: fn(&[u8]) -> Vec<Range<usize>>,
         patients: FindPatients,
     ) -> Result<Box<dyn RecordIndex>, String> {
-        let bytes = fs::read(path).map_err(|error| error.to_string())?;
+        let bytes = medveil_scratch::read(path).map_err(|error| error.to_string())?;
         Ok(Box::new(InMemory { records: split(&bytes), bytes, patients }))
     }
 }
@@ -244,8 +246,8 @@ impl RecordIndex for InMemory {
         Ok(())
     }
 
-    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
-        write_chosen(self, &[], chosen, to)
+    fn write_part(&self, chosen: &[u64], to: &Path, storage: &Storage) -> Result<(), String> {
+        write_chosen(self, &[], chosen, to, storage)
     }
 
     fn patients(&self, column: &str) -> Result<Vec<Option<String>>, String> {

@@ -4,7 +4,6 @@
 //! whole, and must belong to one patient.
 
 use std::collections::BTreeSet;
-use std::fs::File;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -26,6 +25,7 @@ use medveil_deid_core::relabel::Labeller;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_hl7::{Executor, FORMAT, Letters, Reading, Recoder, Tally, Terms};
 use medveil_report::{IDENTIFIERS_REMOVED, Warning};
+use medveil_scratch::Content;
 use medveil_table::Written;
 use medveil_words::{Words, counted};
 
@@ -119,7 +119,7 @@ impl RecordAccess for MessageFiles {
         if boundary.is_none() {
             return Ok(None);
         }
-        Ok(are_whole(&std::fs::read(&new.path)?, old.size as usize).then_some(true))
+        Ok(are_whole(&medveil_scratch::read(&new.path)?, old.size as usize).then_some(true))
     }
 
     /// Checks that the batches of messages are whole. A release has only parts of them, and cannot.
@@ -132,7 +132,7 @@ impl RecordAccess for MessageFiles {
             cancelled: &AtomicBool::new(false),
             progress: &|_| (),
         };
-        medveil_hl7::check_batches(File::open(path)?, &job)
+        medveil_hl7::check_batches(Content::open(path)?, &job)
             .map_err(|error| RecordFault::Content(error.to_string()))
     }
 
@@ -237,6 +237,7 @@ impl RecordFormat for MessageRun {
             dropped: done.dropped,
             dropped_records: done.dropped_records,
             origins: None,
+            losses: Vec::new(),
             warnings: misplaced(&done.tally).into_iter().chain(repeated(executor)).collect(),
             notes: no_segments(&done.tally).into_iter().collect(),
         })

@@ -34,6 +34,7 @@ mod contract;
 mod csv;
 pub(super) mod documents;
 pub mod images;
+mod kind_filters;
 mod layout;
 pub(super) mod messages;
 mod parquet;

@@ -2,7 +2,6 @@
 //! while the file stays on disk.
 
 use std::fs::File;
-use std::io::BufWriter;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::cell::same_header;
@@ -11,6 +10,7 @@ use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
+use medveil_scratch::{NewFile, Storage};
 use medveil_table::parquet_record::{cells, columns};
 use medveil_table::{Parquet, ParquetRecords, TableFormat, Written, write_records};
 use sha2::{Digest, Sha256};
@@ -92,8 +92,9 @@ impl RecordAccess for ParquetFiles {
         header: Option<&[u8]>,
         records: &[&[u8]],
         to: &Path,
+        storage: &Storage,
     ) -> Result<(), String> {
-        with_text(write_records(header.unwrap_or_default(), records, &mut create(to)?))
+        write(to, storage, |out| write_records(header.unwrap_or_default(), records, out))
     }
 
     /// If a file is written again, its bytes change, but its records keep their order.
@@ -170,9 +171,9 @@ impl RecordIndex for OpenParquet {
         with_text(self.reopen()?.each(each))
     }
 
-    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
-        let mut out = create(to)?;
-        with_text(self.reopen()?.write_part(chosen, &mut out))
+    fn write_part(&self, chosen: &[u64], to: &Path, storage: &Storage) -> Result<(), String> {
+        let records = self.reopen()?;
+        write(to, storage, |out| records.write_part(chosen, out))
     }
 
     fn patients(&self, column: &str) -> Result<Vec<Option<String>>, String> {
@@ -218,8 +219,14 @@ fn read(path: &Path) -> Result<ParquetRecords, String> {
     with_text(ParquetRecords::open(file, MAX_RECORD))
 }
 
-fn create(path: &Path) -> Result<BufWriter<File>, String> {
-    File::create(path).map(BufWriter::new).map_err(|error| error.to_string())
+fn write(
+    path: &Path,
+    storage: &Storage,
+    fill: impl FnOnce(&mut NewFile) -> Result<(), TableError>,
+) -> Result<(), String> {
+    let mut file = storage.create(path).map_err(|error| error.to_string())?;
+    with_text(fill(&mut file))?;
+    file.finish().map(drop).map_err(|error| error.to_string())
 }
 
 fn with_text<T>(done: Result<T, TableError>) -> Result<T, String> {

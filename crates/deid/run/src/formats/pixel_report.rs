@@ -22,14 +22,14 @@ pub(super) fn check_decisions(counts: &PixelCounts) -> Result<(), DatasetError> 
 }
 
 pub(super) fn warnings(withheld: &[(String, Reason)], counts: &PixelCounts) -> Vec<Warning> {
-    let images = withheld.iter().filter(|(_, why)| *why != Reason::Pixels(Withheld::Directory));
-    let withheld = images.count();
+    let may_identify = |reason: Reason| match reason {
+        Reason::Pixels(Withheld::Directory | Withheld::Unreadable) | Reason::Fault(_) => false,
+        Reason::Pixels(_) => true,
+    };
+    let withheld = withheld.iter().filter(|(_, reason)| may_identify(*reason)).count();
     let words = Words {
-        en: format!(
-            "{withheld} images were withheld: their pixels may name somebody, or they cannot be \
-             read"
-        ),
-        zh: format!("{withheld} 幅图像未发布：像素中可能含有身份信息，或文件无法读取"),
+        en: format!("{withheld} images were withheld: their pixels may name or show somebody"),
+        zh: format!("{withheld} 幅图像未发布：像素中可能含有身份信息或面部"),
     };
     let mut warnings =
         Vec::from_iter((withheld > 0).then_some(Warning { code: "withheld", words }));
@@ -37,6 +37,12 @@ pub(super) fn warnings(withheld: &[(String, Reason)], counts: &PixelCounts) -> V
         let words = Words { en: format!("{en}: {number}"), zh: format!("{zh}：{number}") };
         warnings.extend((number > 0).then_some(Warning { code, words }));
     };
+    add(
+        Warning::FACES_WITHHELD,
+        counts.faces,
+        "images that may show a face, withheld until a person answers for their series",
+        "可能显示面部、须经人工审核其序列后才发布的图像",
+    );
     add("pixels-covered", counts.covered, "images with covered areas", "已遮盖部分区域的图像");
     add(
         "pixels-uninspected",

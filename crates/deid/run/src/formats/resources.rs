@@ -1,7 +1,6 @@
 //! Files of FHIR resources. A record is a line of NDJSON or a whole file, with a resource or a
 //! Bundle.
 
-use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -23,6 +22,7 @@ use medveil_fhir::{
     ConditionalReferences, FhirExecutor, FhirFileError, Outline, Tally, demographics, owner,
 };
 use medveil_report::Warning;
+use medveil_scratch::{Content, Storage};
 use medveil_table::Written;
 use medveil_words::Words;
 
@@ -143,7 +143,8 @@ fn has_lines(text: &[u8]) -> bool {
 impl RecordAccess for FhirFiles {
     fn index(&self, _: Layout, path: &Path) -> Result<Box<dyn RecordIndex>, String> {
         if !self.lines {
-            let size = fs::metadata(path).map_err(|error| error.to_string())?.len();
+            let size = Content::open(path).and_then(|content| content.size());
+            let size = size.map_err(|error| error.to_string())?;
             return Ok(Box::new(WholeFile { path: path.to_owned(), is_empty: size == 0 }));
         }
         let mut file = LineFile { path: path.to_owned(), count: 0 };
@@ -180,7 +181,7 @@ impl RecordIndex for LineFile {
     }
 
     fn each(&self, each: &mut dyn FnMut(u64, &[u8])) -> Result<(), String> {
-        let file = fs::File::open(&self.path).map_err(|error| error.to_string())?;
+        let file = Content::open(&self.path).map_err(|error| error.to_string())?;
         let mut input = BufReader::with_capacity(1 << 18, file);
         let (mut line, mut number) = (Vec::new(), 0);
         while input.read_until(b'\n', &mut line).map_err(|error| error.to_string())? > 0 {
@@ -193,8 +194,8 @@ impl RecordIndex for LineFile {
         Ok(())
     }
 
-    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
-        write_chosen(self, &[], chosen, to)
+    fn write_part(&self, chosen: &[u64], to: &Path, storage: &Storage) -> Result<(), String> {
+        write_chosen(self, &[], chosen, to, storage)
     }
 
     fn patients(&self, _: &str) -> Result<Vec<Option<String>>, String> {
@@ -216,7 +217,7 @@ struct WholeFile {
 impl WholeFile {
     fn read(&self) -> Result<Option<Vec<u8>>, String> {
         (!self.is_empty)
-            .then(|| fs::read(&self.path))
+            .then(|| medveil_scratch::read(&self.path))
             .transpose()
             .map_err(|error| error.to_string())
     }
@@ -234,8 +235,8 @@ impl RecordIndex for WholeFile {
         Ok(())
     }
 
-    fn write_part(&self, _: &[u64], to: &Path) -> Result<(), String> {
-        fs::copy(&self.path, to).map(drop).map_err(|error| error.to_string())
+    fn write_part(&self, _: &[u64], to: &Path, storage: &Storage) -> Result<(), String> {
+        storage.copy(&self.path, to).map(drop).map_err(|error| error.to_string())
     }
 
     fn patients(&self, _: &str) -> Result<Vec<Option<String>>, String> {
@@ -378,6 +379,7 @@ impl RecordFormat for ResourceRun {
             dropped: done.dropped,
             dropped_records: done.dropped_records,
             origins: None,
+            losses: Vec::new(),
             warnings: std::mem::take(&mut self.warnings),
             notes: Vec::new(),
         })

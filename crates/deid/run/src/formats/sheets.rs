@@ -4,15 +4,18 @@ use std::io;
 use std::path::Path;
 
 use medveil_deid_core::job::Job;
+use medveil_schema::{Inclusion, StatedLayout};
 use medveil_scratch::Content;
-use medveil_sheets::{Sheet, SpooledTable, Workbook};
+use medveil_sheets::{Area, Sheet, SpooledTable, Workbook};
 use medveil_table::{Csv, TableFormat};
 
 use super::Format;
 use crate::intake::{comments, head};
+use crate::layouts::cut::{RowFate, cut};
+use crate::layouts::hidden::is_read;
 use crate::packing::Packing;
 use crate::skipped::{Part, Skipped};
-use crate::source::{Hidden, Source, SourceError, Sources, read_error};
+use crate::source::{Source, SourceError, Sources, read_error};
 use crate::spool::SpoolFile;
 
 /// Adds the tables of the workbook at `path`, which the inputs call `name`: all of them, or only
@@ -25,63 +28,143 @@ pub(crate) fn add(
     sources: &mut Sources,
 ) -> Result<(), SourceError> {
     let fault = |error| SourceError::Sheet { path: path.display().to_string(), error };
+    sources.sheets.push(book_file(name));
     let mut book = Workbook::open_content(open).map_err(fault)?;
-    let mut tables: Vec<(Sheet, SpooledTable)> = Vec::new();
-    let (mut hidden, mut remarks) = (Vec::new(), Vec::new());
-    let mut skipped = Vec::new();
-    for sheet in book.sheets().to_vec() {
-        if wanted.is_some_and(|wanted| wanted != sheet.name) {
-            let part = if sheet.hidden { Part::HiddenSheet } else { Part::Sheet };
-            skipped.push(part(sheet.name));
-            continue;
-        }
-        if sheet.hidden && wanted.is_none() {
-            skipped.push(Part::HiddenSheet(sheet.name.clone()));
-            hidden.push(sheet.name);
-            continue;
-        }
-        match book.spooled_table(&sheet).map_err(fault)? {
-            None => {}
-            Some(table) if table.widest < 2 => remarks.push((sheet, table)),
-            Some(table) => tables.push((sheet, table)),
-        }
+    let sheets = book.sheets().to_vec();
+    if sheets.len() > 1 {
+        sources.sheets.extend(sheets.iter().map(|sheet| sheet_file(name, &sheet.name)));
     }
+
+    let of_book = StatedLayout { sheet: None, ..sources.layout_of(&book_file(name)) };
+    let (mut tables, mut remarks, mut added) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut hidden, mut skipped, mut skips_table) = (Vec::new(), Vec::new(), false);
+    for sheet in sheets {
+        // What is stated about a workbook is about the sheets that a person sees.
+        let own = sources.layout_of(&sheet_file(name, &sheet.name));
+        let layout = if sheet.hidden && wanted.is_none() { own } else { own.or(&of_book) };
+        let is_wanted = match wanted {
+            Some(wanted) => wanted == sheet.name,
+            None => layout.sheet.map_or(!sheet.hidden, |answer| answer == Inclusion::Read),
+        };
+        if !is_wanted {
+            skips_table |= wanted.is_none() && !sheet.hidden;
+            let is_unanswered = wanted.is_none() && layout.sheet.is_none();
+            hidden.extend(is_unanswered.then(|| sheet.name.clone()));
+            skipped.push(if sheet.hidden { Part::HiddenSheet } else { Part::Sheet }(sheet.name));
+            continue;
+        }
+
+        let area = layout.range.clone().map(|it| Area { rows: it.rows, columns: it.columns });
+        let Some(table) = book.table_in(&sheet, area.as_ref()).map_err(fault)? else { continue };
+        let group = match (sheet.hidden && wanted.is_none(), table.widest < 2) {
+            (false, false) => &mut tables,
+            (false, true) if layout.sheet.is_none() => &mut remarks,
+            _ => &mut added,
+        };
+        group.push((sheet, table, layout));
+    }
+
     // A list with one column is a table if there is no other. Beside a table it is a remark.
-    if tables.is_empty() {
+    if tables.is_empty() && added.is_empty() {
         tables = remarks;
     } else {
         let aside = remarks
             .iter()
-            .map(|(sheet, _)| format!("{name}, sheet `{}`", sheet.name.escape_debug()));
+            .map(|(sheet, ..)| format!("{name}, sheet `{}`", sheet.name.escape_debug()));
         sources.skipped.extend(aside);
-        skipped.extend(remarks.into_iter().map(|(sheet, _)| Part::Sheet(sheet.name)));
+        skipped.extend(remarks.into_iter().map(|(sheet, ..)| Part::Sheet(sheet.name)));
     }
-    if tables.is_empty() {
+    if tables.is_empty() && added.is_empty() {
         return Err(SourceError::NoTable { path: path.display().to_string() });
     }
     add_skipped(path, open, skipped, sources)?;
-    let alone = tables.len() == 1;
-    let stem = stem(name);
+
+    // An answer for one sheet leaves the names of the others as they are.
+    let is_alone = tables.len() == 1 && !skips_table;
+    tables.append(&mut added);
+    add_tables((path, name), tables, is_alone, hidden, sources)
+}
+
+/// Adds a source for each table. If the first `is_alone`, it has the name of its workbook.
+fn add_tables(
+    (path, name): (&Path, &str),
+    tables: Vec<(Sheet, SpooledTable, StatedLayout)>,
+    is_alone: bool,
+    mut hidden_sheets: Vec<String>,
+    sources: &mut Sources,
+) -> Result<(), SourceError> {
     let mut taken: Vec<String> = Vec::new();
-    for (sheet, table) in tables {
-        let text = SpoolFile::new(table.text);
-        let size = text
-            .size()
-            .map_err(|error| SourceError::Read { path: path.display().to_string(), error })?;
-        let (path, name) = match alone {
-            true => (path.to_owned(), format!("{stem}.xlsx")),
+    for (at, (sheet, table, layout)) in tables.into_iter().enumerate() {
+        let (own_path, name) = match is_alone && at == 0 {
+            true => (path.to_owned(), book_file(name)),
             false => {
                 let file = file_name(&sheet.name, &taken);
                 taken.push(file.to_lowercase());
-                (path.join(&sheet.name), format!("{stem}/{file}.xlsx"))
+                (path.join(&sheet.name), format!("{}/{file}.xlsx", stem(name)))
             }
         };
-        let hidden = Hidden { columns: table.hidden_columns, sheets: std::mem::take(&mut hidden) };
-        let (text, packing) = (Some(text), Packing::Sheet);
-        let source = Source::new(path, name, Format::Csv, size);
-        sources.files.push(Source { text, packing, hidden, typed_columns: table.typed, ..source });
+        let mut source = Source { layout, ..Source::new(own_path, name, Format::Csv, 0) };
+        source.hidden.sheets = std::mem::take(&mut hidden_sheets);
+        fill(&mut source, table, sources.layouts.is_as_seen).map_err(|it| read_error(path, it))?;
+        if source.hidden.rows > 0 {
+            let part = Part::HiddenRows(source.hidden.rows);
+            sources
+                .skipped_parts
+                .push(Skipped::in_workbook(&source.path, part, None).without_content());
+        }
+        sources.files.push(source);
     }
     Ok(())
+}
+
+/// Gives a source the text of its sheet: all of it, or what a person sees or has asked for.
+fn fill(source: &mut Source, mut table: SpooledTable, is_as_seen: bool) -> io::Result<()> {
+    if !is_as_seen {
+        table.blank_columns.clear();
+    }
+    if !is_as_seen || is_read(source.layout.hidden_rows) {
+        table.hidden_rows.clear();
+    }
+    if !is_as_seen || is_read(source.layout.hidden_columns) {
+        table.hidden_columns.clear();
+    }
+
+    let (mut text, blank, hidden) =
+        (SpoolFile::new(table.text), table.blank_columns, table.hidden_rows);
+    if !blank.is_empty() {
+        let is_filled = |column| blank.binary_search(&column).is_err();
+        text = cut(text.open(), b',', |_| RowFate::Copied, is_filled)?.text;
+    }
+    if !hidden.is_empty() {
+        let fate = |row| match hidden.get(hidden.partition_point(|rows| rows.end <= row)) {
+            Some(rows) if rows.contains(&row) => RowFate::Removed,
+            _ => RowFate::Copied,
+        };
+        let seen = cut(text.open(), b',', fate, |_| true)?;
+        if seen.rows > 0 {
+            source.hidden.rows = seen.rows;
+            source.all_rows = Some(std::mem::replace(&mut text, seen.text));
+        }
+    }
+
+    let position = |column: usize| column - blank.partition_point(|other| *other < column);
+    source.typed_columns = table.typed.into_iter().map(position).collect();
+    (source.hidden.positions, source.hidden.columns) =
+        table.hidden_columns.into_iter().map(|(at, letters)| (position(at), letters)).unzip();
+    source.hidden.outside = table.outside;
+    (source.size, source.packing) = (text.size()?, Packing::Sheet);
+    source.text = Some(text);
+    Ok(())
+}
+
+/// The name of a workbook's only table, and that of the workbook in a dictionary.
+pub(crate) fn book_file(book: &str) -> String {
+    format!("{}.xlsx", stem(book))
+}
+
+/// The name of one of its sheets.
+pub(crate) fn sheet_file(book: &str, sheet: &str) -> String {
+    format!("{}/{}.xlsx", stem(book), file_name(sheet, &[]))
 }
 
 /// Lists these sheets of a workbook as skipped, and its comments if it has any.
@@ -140,7 +223,7 @@ const LONGEST: usize = 120;
 
 /// The name of a sheet as a file name. A sheet may have any name, but the file must stay in its
 /// folder.
-pub(super) fn file_name(sheet: &str, taken: &[String]) -> String {
+pub(crate) fn file_name(sheet: &str, taken: &[String]) -> String {
     let safe = |c: char| if c.is_control() || "/\\:*?\"<>|".contains(c) { '_' } else { c };
     let mut name: String = sheet.chars().map(safe).collect();
     name.truncate(name.floor_char_boundary(LONGEST));

@@ -11,7 +11,7 @@ use medveil_deid_core::action::{
 use medveil_deid_core::cell;
 use medveil_deid_core::identity::{NumberColumn, PatientIndex};
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::{Match, Notes, PathPart, Plan};
+use medveil_deid_core::plan::{Notes, PathPart, Plan};
 use medveil_deid_core::study::Study;
 use medveil_errors::{Coded, message};
 
@@ -99,7 +99,7 @@ pub(crate) fn naming(
     plan: &Plan,
     study: &Study,
 ) -> Result<Option<Box<dyn Transform>>, ParameterError> {
-    let rule = plan.rules.iter().find(|rule| rule.matcher == Match::Kind(kind));
+    let rule = plan.rule_for_kind(kind);
     let stands = |change: Change| change.is_token() || change == Change::Kept;
     let site = Site { study, kind: Some(kind), label: FOLDER };
     let rule = rule.filter(|rule| stands(rule.action.method().change));

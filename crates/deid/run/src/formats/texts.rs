@@ -33,6 +33,7 @@ use medveil_table::csv::are_column_names;
 use super::cda::{self, CdaDocuments};
 use super::contract::{Extent, Facts, FileFormat};
 use super::documents::{self, OpenDocument};
+use super::kind_filters::KindFilters;
 use super::recognise::UnknownFile;
 use super::{FormatError, content_report, text_names};
 use crate::error::DatasetError;
@@ -117,6 +118,7 @@ struct TextRun {
     rule: Option<BoundRule>,
     /// Its action for the notes of known patients, if their dates are shifted.
     shifting: Option<Box<dyn Transform>>,
+    filters: KindFilters,
     cda: Option<CdaDocuments>,
     labeller: Option<Labeller>,
     /// Whether each rule decided about something.
@@ -184,6 +186,7 @@ impl TextRun {
         Ok(TextRun {
             rule,
             shifting: None,
+            filters: KindFilters::new(request)?,
             cda: None,
             labeller: None,
             met: vec![false; request.plan.rules.len()],
@@ -213,6 +216,10 @@ impl TextRun {
         let effect = match &self.rule {
             _ if id.is_some_and(|id| is_waiting(self.labeller.as_ref(), id)) => Effect::DropRecord,
             _ if found.is_some_and(|found| found.is_excluded) => Effect::DropRecord,
+            _ if self.filters.drops(Kind::FreeText, &text) => Effect::DropRecord,
+            _ if patient.iter().any(|(kind, number)| self.filters.drops(*kind, number)) => {
+                Effect::DropRecord
+            }
             _ if task.removes_notes => Effect::Removed,
             Some(rule) => {
                 let (value, subject) = (Secret(&text), id.map(Secret));
@@ -346,6 +353,7 @@ pub(super) fn write(
         output,
         dropped_records: Vec::new(),
         origins: None,
+        losses: Vec::new(),
         rules: Vec::new(),
         otherwise: match task.request.plan.head.unmatched {
             Unmatched::Keep => ("no rule", "keep"),
@@ -372,6 +380,16 @@ fn description(source: &Source) -> &'static str {
 /// The text of a note; `None` if it cannot be read, which its release reports.
 pub(crate) fn text(source: &Source, job: &Job<'_>) -> Option<String> {
     open(source, job).ok().map(|opened| opened.text)
+}
+
+/// Fails as a run would, if the text cannot be had.
+pub(crate) fn check_readable(source: &Source, job: &Job<'_>) -> Result<(), DatasetError> {
+    let in_file = |error: FormatError| error.in_file(source.path.display().to_string());
+    let OpenDocument { text, .. } = open(source, &source.job(job)).map_err(in_file)?;
+    if cda::is_cda(source) {
+        cda::scan(&text, detect::Options::default()).map_err(|error| in_file(error.into()))?;
+    }
+    Ok(())
 }
 
 fn open(source: &Source, job: &Job<'_>) -> Result<OpenDocument, FormatError> {

@@ -1,21 +1,23 @@
-//! Keeps the roster and the crosswalk out of the release, and saves the crosswalk.
+//! Keeps the roster and the crosswalk out of the release, and stages the crosswalk.
 
 use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::identity::Crosswalk;
 use medveil_errors::{io_error, message};
-use medveil_platform::private::StagedFile;
-use medveil_platform::sharing;
 
 use crate::error::DatasetError;
 use crate::request::Request;
+use crate::side_file::SideFile;
+use crate::stage::{Stage, StageError};
+use crate::temporary;
 
-/// A crosswalk's file, which only its owner can read. Nothing is left of it unless it is saved.
+/// A crosswalk's file, which only its owner can read. Nothing is left of it unless its stage
+/// is published.
 pub(crate) struct CrosswalkFile<'a> {
     crosswalk: &'a Crosswalk,
-    file: StagedFile,
+    file: SideFile,
 }
 
 /// Checks the places of both tables before the run.
@@ -32,26 +34,25 @@ pub(crate) fn prepare<'a>(
         others.push(roster.path());
     }
     let Some(crosswalk) = request.study.crosswalk() else { return Ok(None) };
-    let file = outside(crosswalk.path(), &others).and_then(|path| {
-        if path.exists() && !(overwrite && is_crosswalk(&path)) {
-            return Err(io_error(message!(
-                "output.exists",
-                "exists; choose another name, or use --overwrite if it is an earlier crosswalk",
-                "已存在；请另选名称，若为此前导出的对照表，也可加 --overwrite"
-            )));
-        }
-        sharing::check_unused(&path)?;
-        StagedFile::new_in(path.parent().unwrap_or(&path))
-    });
-    Ok(Some(CrosswalkFile { crosswalk, file: file.map_err(failed(crosswalk.path()))? }))
+    let Some(given) = crosswalk.path() else { return Ok(None) };
+    let path = outside(given, &others).map_err(failed(given))?;
+
+    // The crosswalk of a killed run must not stop this one.
+    path.parent().into_iter().for_each(temporary::remove_stale);
+    let replaces = overwrite && is_crosswalk(&path);
+    if path.exists() && !replaces {
+        return Err(failed(given)(io_error(message!(
+            "output.exists",
+            "exists; choose another name, or use --overwrite if it is an earlier crosswalk",
+            "已存在；请另选名称，若为此前导出的对照表，也可加 --overwrite"
+        ))));
+    }
+    Ok(Some(CrosswalkFile { crosswalk, file: SideFile::private(given, replaces)? }))
 }
 
 impl CrosswalkFile<'_> {
-    pub(crate) fn save(mut self) -> Result<(), DatasetError> {
-        let path = self.crosswalk.path();
-        self.file.write_all(&self.crosswalk.take()).map_err(failed(path))?;
-        self.file.as_file().sync_all().map_err(failed(path))?;
-        self.file.persist(path).map_err(failed(path))
+    pub(crate) fn add_to(self, stage: &mut Stage) -> Result<(), StageError> {
+        stage.add(self.file.with_bytes(self.crosswalk.take())?)
     }
 }
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use medveil_deid_core::action::{Change, ShiftedDates, Site, Transform};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::{Match, Rule};
+use medveil_deid_core::plan::Rule;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::phrase;
 use medveil_report::Warning;
@@ -136,7 +136,7 @@ pub(crate) fn pseudonyms(
     column: &Column,
 ) -> Option<Box<dyn Transform>> {
     let Request { plan, study, .. } = *request;
-    let rule = &plan.rules[plan.rule_in_table(&table.file, &column.name, column.kind)?];
+    let rule = &plan.rules[plan.rule_for_entry(table, column)?];
     let site = Site { study, kind: column.kind, label: &column.name };
     let bind = || medveil_table::patient_pseudonyms(column, &*rule.action, &site).ok();
     change(rule).is_token().then(bind)?
@@ -210,7 +210,7 @@ fn shifted_dates<'a>(
 }
 
 fn rule_for<'a>(request: &Request<'a>, kind: Kind) -> Option<&'a Rule> {
-    request.plan.rules.iter().find(|rule| rule.matcher == Match::Kind(kind))
+    request.plan.rule_for_kind(kind)
 }
 
 fn change(rule: &Rule) -> Change {

@@ -16,7 +16,8 @@ use crate::schema::{read, tolerate};
 use crate::source::{Source, open};
 use crate::terms::FileTerms;
 
-/// The column whose pseudonyms name a table's patients, if the plan removes their key.
+/// The column whose pseudonyms name a table's patients in other formats, if the plan removes the
+/// kind of their key there.
 pub(crate) fn released_number(request: &Request<'_>, table: &Table) -> Option<usize> {
     let plan = request.plan;
     let change = |at: usize| {

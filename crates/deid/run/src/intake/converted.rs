@@ -1,25 +1,35 @@
 //! Converts tables for registration.
 //!
 //! A registered dataset is hashed, released and audited file by file, by stored types. So a table
-//! in parts, or a Parquet file that would be misread that way, is first written as one plain file.
+//! in parts, a table with a stated layout, or a Parquet file that would be misread that way, is
+//! first written as one plain file.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
-use std::io;
+use std::fs;
+use std::io::{self, BufWriter, Write as _};
+use std::num::NonZeroUsize;
+use std::ops::ControlFlow;
 #[cfg(unix)]
 use std::os::unix::fs::symlink as link;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
 
+use medveil_deid_core::csv::dialect::{Dialect, Hints};
+use medveil_deid_core::csv::write::write_field;
 use medveil_deid_core::error::Trouble;
+use medveil_deid_core::job::Job;
 use medveil_platform::private::TempFolder;
+use medveil_schema::Schema;
+use medveil_scratch::Storage;
 use medveil_table::ParquetTable;
 
 use super::entry::InputFile;
 use super::parts::names::table_of_part;
 use super::{parts, table_logs};
-use crate::formats::Format;
 #[cfg(not(unix))]
 use crate::formats::images::link;
+use crate::formats::{Format, MAX_RECORD};
+use crate::layouts::{Layouts, reading};
 use crate::source::{Source, SourceError, Sources, discover_plain, invalid, read_error};
 
 /// A private temporary folder with a dataset's converted tables, and links to its other files.
@@ -38,23 +48,29 @@ impl Converted {
     /// An input is unreadable, a part is missing, or parts have different columns.
     pub fn new(
         inputs: &[PathBuf],
-        label: &str,
+        (label, dictionary): (&str, &Schema),
         except: &BTreeSet<String>,
         scratch: &Path,
     ) -> Result<Option<Converted>, SourceError> {
         let (mut all, mut tables) = (Sources::default(), BTreeSet::new());
-        let mut links = Vec::new();
+        let (mut links, layouts) = (Vec::new(), &Layouts::new(dictionary));
         for input in inputs {
             let found = discover_plain(std::slice::from_ref(input))?;
             let mut entries = Vec::new();
             for mut source in found.files {
-                let table = Self::table_of(&source, label).filter(|name| !except.contains(name));
+                let table = table_of(&source, label, layouts).filter(|name| !except.contains(name));
                 match &table {
                     Some(name) if *name != source.name => {
                         entries.push(InputFile::new(source.path, source.name));
                     }
                     Some(_) => {
                         source.parquet = by_value(&source);
+                        if source.format == Format::Csv {
+                            (source.layout, source.as_stored) =
+                                (layouts.layout(&source.name), false);
+                            reading::follow(&mut source)
+                                .map_err(|it| read_error(&source.path, it))?;
+                        }
                         all.files.push(source);
                     }
                     None if source.format.is_folder() => links.extend(
@@ -64,7 +80,7 @@ impl Converted {
                 }
                 tables.extend(table);
             }
-            all.files.extend(join(input, table_name(label), entries, found.skipped)?);
+            all.files.extend(join(input, table_name(label), entries, found.skipped, layouts)?);
         }
         if tables.is_empty() {
             return Ok(None);
@@ -84,12 +100,10 @@ impl Converted {
         Ok(Some(converted))
     }
 
-    /// The name of the table into which a file is converted; `None` if it is registered as it is.
-    pub fn table_of(source: &Source, label: &str) -> Option<String> {
-        let may_be_part = source.in_folder && source.format.table().is_some();
-        table_of_part(table_name(label), &source.name)
-            .filter(|_| may_be_part)
-            .or_else(|| by_value(source)?.needs_plain_copy().then(|| source.name.clone()))
+    /// The names of the tables into which some of these files are converted.
+    pub fn tables_of(sources: &[Source], label: &str, dictionary: &Schema) -> BTreeSet<String> {
+        let layouts = &Layouts::new(dictionary);
+        sources.iter().filter_map(|source| table_of(source, label, layouts)).collect()
     }
 
     /// The folder, which replaces the inputs.
@@ -103,14 +117,21 @@ impl Converted {
     }
 
     fn write(&self, source: &Source) -> io::Result<()> {
-        let mut file = File::create_new(self.place(&source.name)?)?;
+        let path = self.place(&source.name)?;
+        if !source.layout.is_empty() {
+            let mut file = Storage::Temporary.create(&path)?;
+            write_rows(source, &mut file)?;
+            return file.finish().map(drop);
+        }
         let Some(table) = &source.parquet else {
-            return io::copy(&mut source.content()?, &mut file).map(drop);
+            return Storage::Temporary.write(&path, source.content()?).map(drop);
         };
+        let mut file = Storage::Temporary.create(&path)?;
         table.write_plain_copy(&mut file).map_err(|error| match error.trouble {
             Trouble::Read(error) | Trouble::Write(error) => error,
             _ => invalid(error),
-        })
+        })?;
+        file.finish().map(drop)
     }
 
     fn link(&self, path: &Path, name: &str) -> io::Result<()> {
@@ -124,12 +145,48 @@ impl Converted {
     }
 }
 
+/// The name of the table into which a file is converted; `None` if it is registered as it is.
+fn table_of(source: &Source, label: &str, layouts: &Layouts) -> Option<String> {
+    let may_be_part = source.in_folder && source.format.table().is_some();
+    let needs_copy = || match source.format {
+        Format::Csv => !layouts.layout(&source.name).is_empty(),
+        _ => by_value(source).is_some_and(|table| table.needs_plain_copy()),
+    };
+    let joined = table_of_part(table_name(label), &source.name).filter(|_| may_be_part);
+    joined.or_else(|| needs_copy().then(|| source.name.clone()))
+}
+
+/// Writes the header and the records of a table in UTF-8, with commas.
+fn write_rows(source: &Source, file: impl io::Write + Send) -> io::Result<()> {
+    let job = Job {
+        threads: NonZeroUsize::MIN,
+        memory: 0,
+        max_record: MAX_RECORD,
+        hints: Hints::default(),
+        cancelled: &AtomicBool::new(false),
+        progress: &|_| (),
+    };
+    let (mut out, mut line, mut written) = (BufWriter::new(file), Vec::new(), Ok(()));
+    let read = source.read_rows(&job, &mut |cells| {
+        line.clear();
+        for (at, cell) in cells.iter().enumerate() {
+            line.extend((at > 0).then_some(b','));
+            write_field(cell, &Dialect::plain(b',', true), cells.len() == 1, &mut line);
+        }
+        line.push(b'\n');
+        written = out.write_all(&line);
+        if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    });
+    written.and(read.map_err(invalid)).and_then(|()| out.flush())
+}
+
 /// The tables that these parts form. Skipped files show missing parts, and transaction logs.
 fn join(
     input: &Path,
     name: &str,
     mut entries: Vec<InputFile>,
     skipped: Vec<String>,
+    layouts: &Layouts,
 ) -> Result<Vec<Source>, SourceError> {
     if entries.is_empty() {
         return Ok(Vec::new());
@@ -142,7 +199,7 @@ fn join(
     }
     entries.extend(others.into_iter().filter(parts::is_marker));
     let tables = parts::take_tables(Path::new(name), &mut entries);
-    tables.into_iter().map(parts::PartFolder::into_source).collect()
+    tables.into_iter().map(|table| table.into_source(layouts)).collect()
 }
 
 /// The label, unless a file of that name would be taken for a part.

@@ -53,7 +53,7 @@ pub fn declare_hints(hints: Hints) {
     READING.with_borrow_mut(|reading| reading.0 = hints);
 }
 
-pub(super) fn reading() -> (Hints, Option<TimeZone>) {
+pub(crate) fn reading() -> (Hints, Option<TimeZone>) {
     READING.with_borrow(Clone::clone)
 }
 

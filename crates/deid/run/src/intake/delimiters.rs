@@ -18,7 +18,8 @@ pub(crate) fn follow_delimiter(
 ) -> Result<(), SourceError> {
     for source in &mut sources.files {
         let is_plain = source.container.is_none() && !source.is_converted;
-        if !is_plain || !matches!(source.format, Format::Text | Format::Csv) {
+        let is_stated = source.layout.delimiter.is_some() && stated.is_none();
+        if !is_plain || is_stated || !matches!(source.format, Format::Text | Format::Csv) {
             continue;
         }
         // A file that cannot be opened is reported when it is read.

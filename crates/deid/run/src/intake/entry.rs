@@ -160,7 +160,7 @@ impl InputFile {
     pub(super) fn size(&self) -> io::Result<u64> {
         match &self.content {
             Some(content) => content.size(),
-            None => Ok(std::fs::metadata(&self.path)?.len()),
+            None => Content::open(&self.path)?.size(),
         }
     }
 

@@ -16,8 +16,8 @@ use crate::source::{Source, SourceError, Sources, read_error};
 /// # Errors
 /// A data dictionary is unreadable. Without it, the identifiers that it flags would be released.
 pub(crate) fn correct_reading(sources: &mut Sources) -> Result<(), SourceError> {
-    if let Some(at) = sources.unreadable.iter().position(|(name, _)| names_dictionary(name)) {
-        return Err(sources.unreadable.remove(at).1);
+    if let Some(at) = sources.unreadable.iter().position(|file| names_dictionary(&file.name)) {
+        return Err(sources.unreadable.remove(at).error);
     }
     super::unsupported::withhold(sources)?;
     if sources.misread_names != MisreadNames::default() {
@@ -37,7 +37,7 @@ pub(crate) fn correct_reading(sources: &mut Sources) -> Result<(), SourceError> 
         };
         let dictionary = rows.iter().position(is_header);
         source.rows_above = dictionary.or(comments(&rows)).filter(|n| *n > 0).map(|n| n as u32);
-        // Only the files of a folder are withheld. A fault of this one stops the run.
+        // Nobody can accept the loss of a data dictionary.
         source.in_folder &=
             dictionary.is_none() && !names_dictionary(&source.name) && !mentions_fields(&head);
     }

@@ -5,7 +5,7 @@
 //! | `entry` | one file: its container, its format, its sources |
 //! | `archive` | zip archives and their limits |
 //! | `side_files` | files that lie beside data and hold none |
-//! | `unsupported` | formats that are named and withheld |
+//! | `unsupported` | formats that are named and never released |
 //! | `discs` | viewers and cover pages on DICOM CDs |
 //! | `table_logs` | Delta, Iceberg and Hudi tables, which are refused |
 //! | `parts` | folders that hold one table |
@@ -29,13 +29,15 @@ use self::declared::FormatDeclaration;
 use self::entry::InputFile;
 pub(super) use self::entry::{head, quote_as_recorded};
 use crate::formats::{images, sheets};
-use crate::source::{SourceError, Sources, holds_data, is_data, read_error};
+use crate::layouts::{Layouts, reading};
+use crate::source::{SourceError, Sources, UnreadableFile, holds_data, is_data, read_error};
 use crate::spool;
 use crate::spool::SpoolFile;
 pub(super) use code_page::MisreadNames;
 pub(super) use delimiters::{follow_delimiter, misread_table};
 pub(super) use headers::correct_reading;
 pub(super) use side_files::is_housekeeping;
+pub(super) use unsupported::HEADLESS_IMAGE;
 
 mod archive;
 mod code_page;
@@ -72,16 +74,41 @@ pub(super) enum Scope {
 /// Lists the data of `inputs`. A fault of a named file is an error. Faults of files in folders and
 /// archives are collected in [`Sources::unreadable`].
 pub(super) fn list(inputs: &[PathBuf], scope: Scope) -> Result<Sources, SourceError> {
-    list_as(inputs, scope, scope < Scope::ByName)
+    list_stated(inputs, scope, Layouts::default())
 }
 
-/// Like [`list`], with a choice to read tables [as they are stored](crate::Source::as_stored).
+/// Like [`list`], and reads each file as `layouts` state.
+pub(super) fn list_stated(
+    inputs: &[PathBuf],
+    scope: Scope,
+    layouts: Layouts,
+) -> Result<Sources, SourceError> {
+    list_as(inputs, scope, scope < Scope::ByName, layouts)
+}
+
+/// Lists what a run would find, and counts an input that it would refuse as unreadable.
+pub(super) fn list_leniently(inputs: &[PathBuf], layouts: Layouts) -> Sources {
+    let mut sources = Sources { layouts: layouts.into(), ..Sources::default() };
+    for input in inputs {
+        let (scope, rules) = (Scope::ByContent, &declared::rules(input));
+        let added =
+            Intake { scope, as_stored: false, rules, sources: &mut sources }.add_input(input);
+        if let Some(error) = added.err().filter(|_| input.is_file()) {
+            let name = readable(input.file_name().unwrap_or_default());
+            sources.unreadable.push(UnreadableFile { name, size: 0, error });
+        }
+    }
+    sources
+}
+
+/// The same, with a choice to read tables [as they are stored](crate::Source::as_stored).
 pub(super) fn list_as(
     inputs: &[PathBuf],
     scope: Scope,
     as_stored: bool,
+    layouts: Layouts,
 ) -> Result<Sources, SourceError> {
-    let mut sources = Sources::default();
+    let mut sources = Sources { layouts: layouts.into(), ..Sources::default() };
     for input in inputs {
         let rules = declared::rules(input);
         Intake { scope, as_stored, rules: &rules, sources: &mut sources }.add_input(input)?;
@@ -105,6 +132,7 @@ pub(super) fn list_as(
     }
     sources.skipped.sort();
     sources.sort()?;
+    reading::apply(&mut sources)?;
     Ok(sources)
 }
 
@@ -117,7 +145,7 @@ struct Intake<'a> {
 }
 
 /// A file's name as text. `unzip` leaves the names of an archive from Chinese Windows in GBK.
-fn readable(name: &std::ffi::OsStr) -> String {
+pub(super) fn readable(name: &std::ffi::OsStr) -> String {
     archive::decode(name.as_encoded_bytes()).unwrap_or_else(|| name.to_string_lossy().into_owned())
 }
 
@@ -135,6 +163,7 @@ impl Intake<'_> {
             return self.add_piped(input, &name, content);
         }
         let input = &*paths::literal(input);
+        crate::copies::unlock(input);
         let metadata = match fs::metadata(input) {
             Err(error) if unpacks && input.parent().is_some_and(Path::is_file) => {
                 return self.add_sheet(input, error);
@@ -233,7 +262,7 @@ impl Intake<'_> {
                 if self.is_excluded(&name) {
                     self.sources.skip(&root.join(&name), name);
                 } else {
-                    self.sources.unreadable.push((name, error));
+                    self.sources.unreadable.push(UnreadableFile { name, size: 0, error });
                 }
             }
             let discs = discs::DicomDiscs::find(&entries);
@@ -256,20 +285,20 @@ impl Intake<'_> {
         }
         if !self.as_stored {
             for table in parts::take_tables(root, &mut entries) {
-                self.sources.files.push(table.into_source()?);
+                self.sources.files.push(table.into_source(&self.sources.layouts)?);
             }
         } else if self.scope == Scope::ByContent {
             for table in parts::legacy::take_tables(root, &mut entries) {
                 let name = table.name.clone();
                 let added = table.merge().map(|source| self.sources.files.push(source));
-                self.note_fault(name, added)?;
+                self.note_fault(name, 0, added)?;
             }
         }
         let mut budget = archive::UnpackBudget::of_root(root);
         for entry in entries {
             let before = self.sources.files.len();
             let added = self.add_found(&entry);
-            self.note_fault(entry.name, added)?;
+            self.note_fault(entry.name.clone(), entry.size().unwrap_or_default(), added)?;
             // Members may be compressed themselves.
             let size = self.sources.files[before..].iter().map(|source| source.size).sum();
             budget.spend(size).map_err(|error| read_error(root, error))?;
@@ -301,9 +330,7 @@ impl Intake<'_> {
             _ if self.scope < Scope::ByName => false,
             _ if by_content && entry.ends_in(&["zip"]) => return self.add_found_archive(entry),
             _ if !entry.ends_in(&["zip"]) && !side_files::shows_data(entry, &head) => {
-                if let Some(reason) = unsupported::explanation(&head) {
-                    self.sources.explain(&entry.name, reason);
-                }
+                unsupported::note_skipped(entry, &head, self.sources)?;
                 false
             }
             _ if by_content => true,
@@ -316,6 +343,9 @@ impl Intake<'_> {
         };
         if is_data {
             return self.add_file(entry);
+        }
+        if entry.unpacked_head().is_ok_and(|head| side_files::is_blank(&head)) {
+            self.sources.empty.push(entry.name.clone());
         }
         self.sources.skip(&entry.path, entry.name.clone());
         Ok(())
@@ -369,11 +399,12 @@ impl Intake<'_> {
     fn note_fault(
         &mut self,
         name: String,
+        size: u64,
         added: Result<(), SourceError>,
     ) -> Result<(), SourceError> {
         match added {
             Err(error) if !error.is_system_failure() => {
-                self.sources.unreadable.push((name, error));
+                self.sources.unreadable.push(UnreadableFile { name, size, error });
                 Ok(())
             }
             other => other,

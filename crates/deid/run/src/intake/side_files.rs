@@ -52,12 +52,18 @@ pub(super) fn is_lock(name: &str) -> bool {
     file.starts_with("~$") || file.starts_with(".~lock.")
 }
 
+/// Whether the first bytes are all of a file, and say nothing.
+pub(super) fn is_blank(head: &[u8]) -> bool {
+    let text = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(head);
+    text.trim_ascii().is_empty() && head.len() < HEAD
+}
+
 /// Whether a file is empty, or is JSON without a FHIR resource: a log, a manifest or settings.
 pub(super) fn by_content(entry: &InputFile) -> bool {
     let Ok(head) = entry.unpacked_head() else { return false };
     let text = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&head).trim_ascii();
     if !matches!(text.first(), Some(b'{' | b'[')) {
-        return text.is_empty() && head.len() < HEAD;
+        return is_blank(&head);
     }
     let is_resource = |value: &Value| value.get("resourceType").is_some();
     let mut has_values = false;

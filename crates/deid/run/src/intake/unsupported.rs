@@ -5,8 +5,9 @@ use std::io::Read;
 
 use medveil_words::Words;
 
+use super::entry::InputFile;
 use crate::formats::Format;
-use crate::source::{Source, SourceError, Sources};
+use crate::source::{Source, SourceError, Sources, UnreadableFile};
 
 /// Formats with the bytes that they begin with.
 const TEXT_FORMATS: [(&str, &str); 6] = [
@@ -25,38 +26,72 @@ const XML_FORMATS: [(&str, &str); 3] = [
     ("<RestingECG", "MUSE XML"),
 ];
 
+/// The extension under which a PACS's image without a file header is saved.
+pub(crate) const HEADLESS_IMAGE: &str = "withheld";
+
 const HEAD: usize = 2048;
 
-/// Withholds the files of a folder that have such a format.
+/// Takes the files with such a format out of the sources.
 ///
 /// # Errors
 /// Such a file is named itself, or there is no other.
 pub(super) fn withhold(sources: &mut Sources) -> Result<(), SourceError> {
-    let mut withheld = Vec::new();
+    let mut first = None;
     for source in std::mem::take(&mut sources.files) {
         let Some(format) = format_of(&source) else {
             sources.files.push(source);
             continue;
         };
-        let error = SourceError::Later { path: source.path.display().to_string(), format };
+        let error = || SourceError::Later { path: source.path.display().to_string(), format };
         if !source.in_folder {
-            return Err(error);
+            return Err(error());
         }
-        withheld.push((source.name, error));
+        first.get_or_insert_with(error);
+        if is_clinical_record(format) {
+            let (name, size) = (source.name.clone(), source.size);
+            sources.unreadable.push(UnreadableFile { name, size, error: error() });
+        } else {
+            sources.explain(&source.name, explanation(format));
+            sources.skip(&source.path, source.name.clone());
+        }
     }
-    if sources.files.is_empty() && !withheld.is_empty() {
-        return Err(withheld.swap_remove(0).1);
-    }
-    sources.unreadable.extend(withheld);
-    Ok(())
+    first.filter(|_| sources.files.is_empty()).map_or(Ok(()), Err)
 }
 
-/// The reason why a skipped file with these first bytes is not released, if its format is known.
-pub(super) fn explanation(head: &[u8]) -> Option<Words> {
-    name(head).map(|format| Words {
+/// Says why a file with these first bytes is skipped, if its format is known.
+///
+/// # Errors
+/// The file is a loss.
+pub(super) fn note_skipped(
+    entry: &InputFile,
+    head: &[u8],
+    sources: &mut Sources,
+) -> Result<(), SourceError> {
+    let path = entry.path.display().to_string();
+    match name(head) {
+        Some(format) if is_clinical_record(format) => Err(SourceError::Later { path, format }),
+        Some(format) => {
+            sources.explain(&entry.name, explanation(format));
+            Ok(())
+        }
+        None if entry.ends_in(&[HEADLESS_IMAGE]) => {
+            Err(SourceError::Later { path, format: "an image without its DICOM header" })
+        }
+        None => Ok(()),
+    }
+}
+
+/// Whether a recipient would miss such a file. Genomes, contacts and calendars are no part of any
+/// release.
+fn is_clinical_record(format: &str) -> bool {
+    XML_FORMATS.iter().any(|(_, name)| *name == format)
+}
+
+fn explanation(format: &str) -> Words {
+    Words {
         en: format!("not released: {format} is not supported by this version"),
         zh: format!("未发布：当前版本不支持 {format} 格式"),
-    })
+    }
 }
 
 fn format_of(source: &Source) -> Option<&'static str> {

@@ -56,9 +56,12 @@ pub(crate) fn restore(sources: &mut Sources) {
 
 /// Tells the steward which tables and formats have stayed.
 pub(crate) fn explain(sources: &mut Sources) {
-    let names = sources.unlisted.iter().map(|it| format_name(it.format).unwrap_or(it.input_name()));
-    let names = std::collections::BTreeSet::from_iter(names);
-    sources.explanations.extend(names.into_iter().map(|name| (name.to_owned(), UNLISTED.into())));
+    let mut reasons = std::collections::BTreeMap::new();
+    for source in &sources.unlisted {
+        let name = format_name(source.format).unwrap_or(source.input_name());
+        reasons.insert(name.to_owned(), if source.releases_nothing { NO_COLUMN } else { UNLISTED });
+    }
+    sources.explanations.extend(reasons.into_iter().map(|(name, text)| (name, text.into())));
 }
 
 fn leaves(needs: &Needs, selection: &Selection, source: &Source) -> bool {
@@ -68,5 +71,7 @@ fn leaves(needs: &Needs, selection: &Selection, source: &Source) -> bool {
     }
 }
 
+const NO_COLUMN: Text =
+    Text::new("not released: none of its columns leaves", "未发布：其中没有可发布的列");
 const UNLISTED: Text =
     Text::new("not released: not on the study's list", "未发布：不在研究的变量清单中");

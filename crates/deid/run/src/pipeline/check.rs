@@ -57,8 +57,9 @@ impl<'a> Check<'a> {
         let mut measurement = release.measurement.clone();
         let figures = (&mut measurement, earlier.as_mut());
         let empties_too_late = release.succession.risk_with_earlier_columns.is_some();
+        let doubt = crate::layouts::hidden::absence_in_doubt(&schema.sources.files);
         let delivered =
-            release.succession.finish(request, figures, (folder, &files), schema.job)?;
+            release.succession.finish(request, figures, (folder, &files), doubt, schema.job)?;
         let report = match loss {
             Some(loss) => report.of_persons(loss),
             None => report,

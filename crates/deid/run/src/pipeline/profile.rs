@@ -33,10 +33,11 @@ impl<'a> Profile<'a> {
         let inference = if !is_given && !request.is_partial() {
             let tables = InputTables::of_run(request, &inputs.sources.files, job);
             let mut inference = tables.profile(&mut |file, profile| samples.add(file, profile))?;
+            let given = request.study.extract().map(|it| it.schema().described_tables());
             let search = VariableSearch {
                 purpose,
                 plan: Some(request.plan),
-                given: request.study.extract().map(|it| it.schema().tables()).unwrap_or_default(),
+                given: given.as_deref().unwrap_or_default(),
                 remembered: inputs.record.map(|record| record.dictionary()).unwrap_or_default(),
             };
             let own_job = |source: &Source| FileTerms::new(request, source, job).job(job);

@@ -8,7 +8,7 @@ use super::check::Check;
 use crate::error::DatasetError;
 use crate::request::{Figures, Released, RunOutcome};
 use crate::study_record::StudyRecord;
-use crate::{registered, residual, stage};
+use crate::{layouts, registered, residual, stage};
 
 pub(super) fn seal(
     check: Check<'_>,
@@ -30,6 +30,10 @@ pub(super) fn seal(
     let mut utility = by_file(&|found| found.leaving().utility_json());
     if let Some((record, first)) = record.zip(files.first()) {
         record.add_to_receipt(request, &mut utility, &first.path);
+    }
+    if let Some((inputs, first)) = layouts::record(schema.sources, request.study).zip(files.first())
+    {
+        utility[&first.path][layouts::INPUTS_KEY] = serde_json::json!(inputs);
     }
     let receipt = Draft {
         plan: request.plan,
@@ -58,6 +62,7 @@ pub(super) fn seal(
         report,
         figures: Figures { files, risk, utility },
         skipped: schema.sources.skipped.clone(),
+        losses: details.losses,
         notes: details.notes.into_values().collect(),
         dropped: details.dropped,
         image_origins: details.image_origins,

@@ -28,6 +28,7 @@ use crate::error::DatasetError;
 use crate::flattened::FlatRecords;
 use crate::formats::{Format, idle_rules};
 use crate::listing::FileListing;
+use crate::losses::Loss;
 use crate::needs::notices;
 use crate::note_files::RevealingNotes;
 use crate::place::Place;
@@ -76,6 +77,7 @@ pub(super) struct ReleaseDetails {
     pub(super) notes: BTreeMap<usize, (String, Vec<Words>)>,
     pub(super) dropped: BTreeMap<String, Vec<u64>>,
     pub(super) image_origins: Vec<u64>,
+    pub(super) losses: Vec<Loss>,
     pub(super) unused_rules: Vec<usize>,
     pub(super) broken_joins: Vec<DisputedColumn>,
 }
@@ -292,11 +294,17 @@ impl<'a> ReleaseWriter<'a> {
             self.columns.insert((column.finding.name.clone(), column.finding.kind));
             self.used_rules.extend(column.rule);
         }
-        let hidden = notes::of_hidden(&source.hidden);
+        // What stays behind needs attention until a person has answered for it.
+        let advice = source.advice_on_hidden();
+        let (hidden, settled) = match advice {
+            Some(_) => (source.hidden.notes(), Vec::new()),
+            None => (Vec::new(), source.hidden.notes()),
+        };
         let bound = &self.recoding.bound;
         let listed = bound.schema.extract.selection();
         let notes = notes::of_table(&source.name, &outcome, &bound.tables.shared, listed);
-        let all = [hidden.clone(), notes.clone()].concat();
+        let notes = [settled, notes].concat();
+        let all = advice.into_iter().chain(notes.clone()).collect();
         self.details.notes.insert(at, (source.name.clone(), all));
         let mut report = FileReport::of_table(&source.name, request.plan, &outcome);
         notices::excuse_unlisted(listed, &mut report);
@@ -324,6 +332,7 @@ impl<'a> ReleaseWriter<'a> {
         self.details.dropped.insert(source.name.clone(), take(&mut changes.dropped_records));
         self.details.notes.insert(at, (source.name.clone(), take(&mut changes.notes)));
         self.details.image_origins.extend(changes.origins.take().unwrap_or_default());
+        self.details.losses.append(&mut changes.losses);
         self.amendments.settle(&mut changes.rules);
         (changes.report(request.plan, source), changes.receipt(request.plan, source))
     }

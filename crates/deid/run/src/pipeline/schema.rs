@@ -41,14 +41,15 @@ pub(super) struct Schema<'a> {
 impl<'a> Schema<'a> {
     pub(super) fn new(profile: Profile<'a>) -> Result<Self, DatasetError> {
         let Profile { mut inputs, inference, samples } = profile;
-        let SchemaDecision { model, findings, fitted } =
+        let SchemaDecision { mut model, mut findings, fitted } =
             decide(&mut inputs, inference, &samples, UnseenPolicy::Withhold)?;
         let (request, sources) = (inputs.request, &inputs.sources.files);
         Offer { request, sources, model: &model, samples: &samples, missing: &fitted.missing }
             .require()?;
-        drop(samples);
         check::require_review(inputs.request, &findings)?;
         source_dictionary::require_confirmation(inputs.request, &model)?;
+        source_dictionary::withhold_open(request.plan, &samples, (&mut model, &mut findings));
+        drop(samples);
         variables::require_renamed(&model, &inputs.sources.files)?;
         crate::formats::resources::outline(&mut inputs.sources.files, inputs.job);
         let (patients, extracted) =
@@ -79,6 +80,7 @@ impl<'a> Schema<'a> {
         identity_warnings.extend(conflicts);
         identity_warnings.extend(crate::meaning::group_shifts::share(linked, &extract));
         identity_warnings.extend(identity::notes::link(linked, sources, job)?);
+        identity_warnings.extend(refusals::unlinked_rows(linked, extract.schema()));
         identity_warnings.extend(refusals::withhold_files(linked, sources, job)?);
         keep_unlisted(request.plan, extract.selection(), sources)?;
         Ok(Schema {
@@ -130,8 +132,9 @@ pub(super) fn decide(
         variables::follow_places(&model, &mut inputs.sources.files);
         return Ok(SchemaDecision { model, ..SchemaDecision::default() });
     };
+    let described = given.map(|given| given.schema().described_tables());
     let dictionaries = (
-        given.map(|given| given.schema().tables()).unwrap_or_default(),
+        described.as_deref().unwrap_or_default(),
         inputs.record.map(|record| record.dictionary()).unwrap_or_default(),
     );
     let mut fitted =
@@ -158,6 +161,7 @@ pub(super) fn decide(
     model = model.with_proposed_meanings();
     if withholds {
         fitted.withhold_columns(request, sources, (&mut model, &mut findings), withheld)?;
+        model = crate::layouts::hidden::withhold(request, sources, model)?;
     }
     variables::follow_places(&model, &mut inputs.sources.files);
     Ok(SchemaDecision { model, findings, fitted })
@@ -188,12 +192,14 @@ fn extract(
         .iter()
         .filter(|source| source.shape.is_some())
         .filter_map(|source| Some((source.name.clone(), source.origin.clone()?)));
+    let unreleased = sources.iter().filter(|source| source.releases_nothing);
     // No table has to have a column of this name.
     let mut waived = given.waived().clone();
     waived.insert(note_files::NOTE_FILES.to_owned());
     let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
         .limited_by(request.plan)
+        .without_tables(unreleased.map(|source| source.name.clone()))
         .with_comments_withheld(given.withholds_comments())
         .with_selected(given.selected().clone())
         .with_waived(waived)

@@ -210,8 +210,12 @@ fn leads_to_patients(table: &Table, at: usize, tables: &[Table], sources: &[Sour
     let column = &table.columns[at];
     let mut links = tables.iter().filter(|other| other.through.is_some()).filter_map(Table::link);
     let has_notes = || sources.iter().any(|source| source.format == Format::Text);
+
+    // A table whose link is only a guess may truly belong to the visits that this one lists.
+    let is_guessed = |other: &Table| other.confirmed_by.is_none() && other.file != table.file;
     links.any(|link| link.key.is_some() && link.key == column.key)
-        || column.kind == Some(Kind::VisitNumber) && has_notes()
+        || column.kind == Some(Kind::VisitNumber)
+            && (has_notes() || column.primary && tables.iter().any(is_guessed))
 }
 
 /// A patient of a format other than tables, whose numbers are known by their kinds.

@@ -13,7 +13,6 @@ mod export;
 mod files;
 mod notices;
 
-use std::fs;
 use std::path::Path;
 
 use medveil_deid_core::input;
@@ -22,7 +21,7 @@ use medveil_deid_core::refusers::Refusers;
 
 use self::export::RunExport;
 pub(crate) use self::files::withhold_files;
-pub(crate) use self::notices::warnings;
+pub(crate) use self::notices::{unlinked_rows, warnings};
 use crate::error::DatasetError;
 use crate::request::Request;
 use crate::source::Source;
@@ -30,7 +29,7 @@ use crate::succession::stop;
 
 /// The lines of a file of withdrawn patients.
 pub fn read_withdrawals(path: &Path) -> Result<Vec<String>, DatasetError> {
-    let lines = fs::read(path).and_then(|bytes| {
+    let lines = medveil_scratch::read(path).and_then(|bytes| {
         let text = input::decode(&bytes)?.replace("\r\n", "\n");
         Ok(text.split(['\r', '\n']).map(str::to_owned).collect())
     });

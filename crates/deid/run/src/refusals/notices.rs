@@ -3,8 +3,11 @@
 use medveil_errors::{Message, message, phrase};
 use medveil_persons::register::{Finding, Status};
 use medveil_report::Warning;
+use medveil_schema::Schema;
+use medveil_words::{Words, words};
 
 use crate::request::Request;
+use crate::source_dictionary::list;
 
 /// A note on each line that is new or in the run's list, and one on all withdrawals together.
 pub(crate) fn warnings(request: &Request<'_>) -> Vec<Warning> {
@@ -21,6 +24,21 @@ pub(crate) fn warnings(request: &Request<'_>) -> Vec<Warning> {
     }
     let warning = |note: Message| Warning { code: Warning::STUDY_FOLLOWED, words: note.into() };
     notes.into_iter().map(warning).collect()
+}
+
+/// Names the tables of which a withdrawal holds back the rows without a patient.
+pub(crate) fn unlinked_rows(request: &Request<'_>, schema: &Schema) -> Option<Warning> {
+    request.study.refusers().exclusion()?;
+    let tables = schema.tables().iter().filter(|table| schema.may_hide_patients(table));
+    let files = Vec::from_iter(tables.map(|table| table.file.clone()));
+    let Words { en, zh } = list(&files, 12);
+    let words = words!(
+        "rows that lead to no patient may be those of one who has withdrawn, and stay out until \
+         `medveil review` confirms the patients and joins of {en}",
+        "无法关联到患者的行可能属于已撤回的患者，用 `medveil review` 确认 {zh} 的患者列和关联之前\
+         不予写出"
+    );
+    (!files.is_empty()).then_some(Warning { code: Warning::UNCONFIRMED_WITHHELD, words })
 }
 
 /// Warns against dismissing a line, if the register lacks the further numbers of earlier patients.

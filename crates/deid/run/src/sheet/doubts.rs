@@ -55,9 +55,9 @@ pub(super) fn sign(assessment: &Assessment) -> Option<Words> {
     Some(match (sign, assessment.runner_up_kind()) {
         (Clue::Typed, _) => TYPED.into(),
         (Clue::Precaution, _) => words!("is protected as a precaution: {en}", "暂予保护：{zh}"),
-        (Clue::Serial | Clue::DayNumbers | Clue::AreaCodes | Clue::ProperNames, _) | (_, None) => {
-            sign.text().into()
-        }
+        (Clue::Serial | Clue::DayNumbers | Clue::AreaCodes | Clue::ProperNames, _)
+        | (Clue::OwnValues | Clue::GroupsRows | Clue::DateLike | Clue::PlaceLike, _)
+        | (_, None) => sign.text().into(),
         (_, Some(kind)) => {
             let title = kind.title().zh;
             words!("may be `{kind}`: {en}", "可能是{title}：{zh}")

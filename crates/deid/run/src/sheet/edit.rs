@@ -281,7 +281,8 @@ impl<'a> Edit<'a> {
             (0..self.tables.len()).filter_map(|at| self.table(at, &keys)).collect();
         let mut tables = updated(self.sheet.given.tables(), &tables);
         self.apply_places(&mut tables);
-        Schema::from_toml(&Schema::new(tables).to_toml()).map_err(|error| error.to_message())
+        let dictionary = self.sheet.given.with_tables(tables);
+        Schema::from_toml(&dictionary.to_toml()).map_err(|error| error.to_message())
     }
 
     /// A table's entry: what is confirmed or was given, and the names of the other columns. What is
@@ -323,6 +324,9 @@ impl<'a> Edit<'a> {
         let mut table =
             if is_decided { model.clone() } else { fitted.cloned().unwrap_or_default() };
         (table.file, table.keep_types) = (line.file.clone(), model.keep_types);
+        let is_named = line.is_named || table.confirmed_by.is_some();
+        table.name = line.lasting_name.clone().filter(|_| is_named);
+        table.layout = line.layout.clone();
         // Results and their reports are proposed together, and may be confirmed one by one.
         table.entries = model.entries;
         table.columns = model.columns.iter().enumerate().filter_map(column).collect();

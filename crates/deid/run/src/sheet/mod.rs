@@ -11,8 +11,9 @@
 //! | module | job |
 //! |---|---|
 //! | `choice`, `detail` | what a person can say, in both languages |
-//! | `doubts`, `traits` | the columns that demand an answer; the direct questions |
+//! | `open`, `doubts`, `traits` | the columns that demand an answer; the direct questions |
 //! | `proposal`, `preview`, `lines` | the entries; their input and output; their groups |
+//! | `files` | each table's lasting name, and what its workbook hides |
 //! | `disputes` | the cells that contradict a confirmed entry |
 //! | `patient_rows` | a few patients' rows, for a preview of the doctor's page |
 //! | `series` | the files of a folder that has one for each patient |
@@ -27,8 +28,10 @@ mod disputes;
 mod doubts;
 mod edit;
 mod export;
+mod files;
 mod import;
 mod lines;
+mod open;
 mod patient_rows;
 mod places;
 mod preview;
@@ -41,7 +44,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use medveil_errors::message;
-use medveil_schema::{Column, Form, Schema, Table};
+use medveil_schema::{Column, Form, Schema, StatedLayout, Table};
 use medveil_words::{Words, words};
 use serde::Serialize;
 
@@ -51,6 +54,7 @@ pub use self::edit::Edit;
 pub use self::export::Values;
 pub use self::import::ReturnedSheet;
 pub use self::lines::Bulk;
+pub(crate) use self::open::OpenColumns;
 pub use self::patient_rows::SamplePatients;
 pub use self::traits::{PersonalTrait, TraitLine};
 use crate::check::Question;
@@ -93,6 +97,10 @@ pub struct TableLine {
     pub name: String,
     /// Its file in the input.
     pub file: String,
+    /// Its name in releases, once it is confirmed; `None` if its file gets a pseudonym.
+    pub lasting_name: Option<String>,
+    #[serde(skip_serializing_if = "StatedLayout::is_empty")]
+    pub layout: StatedLayout,
     pub patient: Patient,
     /// The headers.
     pub columns: Vec<String>,
@@ -106,6 +114,9 @@ pub struct TableLine {
     pub status: Status,
     #[serde(skip)]
     is_listed: bool,
+    /// Whether the dictionary has its name already.
+    #[serde(skip)]
+    is_named: bool,
     /// Its folder, if that has a file for each patient.
     #[serde(skip)]
     series: Option<String>,

@@ -48,7 +48,6 @@ impl SamplePatients {
         patient: Option<&str>,
     ) -> Result<Self, DatasetError> {
         let mut sources = prepare::for_run(request, job)?;
-        sources.take_unreadable();
         let (decision, samples) =
             pipeline::propose(request, &mut sources, None, &mut super::TableCache::default(), job)?;
         let models = decision.model.parents_first().unwrap_or_default();

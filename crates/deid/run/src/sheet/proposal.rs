@@ -6,16 +6,17 @@ use medveil_deid_core::action::Change;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::needs::Selection;
 use medveil_errors::Coded;
-use medveil_schema::{Assessment, Clue, Column, Form, Role, Table, table_name};
+use medveil_schema::{Clue, Column, Role, Table, table_name};
 use medveil_words::{Text, Words, words};
 
-use super::doubts::{self, ExposedColumn};
+use super::files::{HIDDEN, TableFiles};
 use super::lines::{self, Bulk, ColumnTraits};
+use super::open::{OpenColumns, Standing};
 use super::preview::ExamplePreview;
 use super::relations::parents;
 use super::series;
 use super::{Aspect, Detail, Entry, EntryId, Example, JoinLine, Patient, Sheet, Status, TableLine};
-use crate::check::{ColumnDoubt, ColumnHandling, DoubtSubject, TableSamples};
+use crate::check::{ColumnHandling, DoubtSubject, TableSamples};
 use crate::error::DatasetError;
 use crate::needs::unmet::Offer;
 use crate::pipeline::{self, SchemaDecision};
@@ -42,27 +43,24 @@ impl Sheet {
     ) -> Result<Sheet, DatasetError> {
         let record = StudyRecord::open(request)?;
         let mut sources = crate::prepare::for_run(request, job)?;
-        let unreadable = sources.take_unreadable();
         let (SchemaDecision { mut model, findings, fitted }, samples) =
             pipeline::propose(request, &mut sources, record.as_ref(), cache, job)?;
         let (sources, preview) =
             (&sources.files, ExamplePreview::new(request, &sources.files, &mut model, job)?);
         let model = medveil_schema::drafting::propose_clinical(model.with_proposed_roles());
-        let assessments = model.assessments().iter();
         let proposer = SheetProposer {
             request,
             sources,
             models: model.tables(),
             names: names(model.tables(), sources),
+            files: TableFiles::new(model.tables(), sources),
             samples: &samples,
             fitted: &fitted,
-            doubts: findings.doubts(),
-            assessments: assessments.map(|it| ((&*it.file, &*it.column.name), it)).collect(),
+            open: OpenColumns::new(&model, &samples, &findings),
             parents: parents(model.tables()),
             listed: Selection::new(request.plan, &model),
         };
         let (mut tables, mut entries, mut notes) = (Vec::new(), Vec::new(), proposer.notes());
-        notes.extend(unreadable.iter().map(|(file, reason)| Words::from(reason.located(file))));
         for (at, table) in model.tables().iter().enumerate() {
             let (examples, error) = preview.examples(table, &samples, job);
             notes.extend(error.map(|error| Words::from(error.located(&proposer.names[at].0))));
@@ -104,10 +102,10 @@ struct SheetProposer<'a> {
     models: &'a [Table],
     /// The file in the input, and the name on the sheet, of each of `models`.
     names: Vec<(String, String)>,
+    files: TableFiles<'a>,
     samples: &'a TableSamples,
     fitted: &'a FittedDictionary,
-    doubts: BTreeMap<(&'a str, &'a str), ColumnDoubt>,
-    assessments: BTreeMap<(&'a str, &'a str), &'a Assessment>,
+    open: OpenColumns<'a>,
     parents: BTreeMap<EntryId, EntryId>,
     listed: Selection,
 }
@@ -122,17 +120,7 @@ impl<'a> SheetProposer<'a> {
                 "已确认但本次未导出：{zh}"
             ));
         }
-        let tables = self.models.iter().zip(&self.names);
-        let renamed =
-            tables.filter(|(model, (file, _))| table_name(&model.file) != table_name(file));
-        let renamed: Vec<String> = renamed.map(|(_, (file, _))| file.clone()).collect();
-        if !renamed.is_empty() {
-            let Words { en, zh } = list(&renamed, 12);
-            notes.push(words!(
-                "released under other names, because a number or name in theirs may identify: {en}",
-                "以下文件名中的数字或姓名可能识别个人，发布时将改名：{zh}"
-            ));
-        }
+        notes.extend(self.files.notes());
         let listed: BTreeSet<&str> = self.names.iter().map(|(file, _)| file.as_str()).collect();
         let others = self.sources.iter().map(Source::input_name).filter(|it| !listed.contains(it));
         let others: Vec<String> = others.map(str::to_owned).collect();
@@ -151,17 +139,24 @@ impl<'a> SheetProposer<'a> {
         let places = || (0..model.columns.len()).map(|column| (at, column));
         let link = model.link().and_then(|link| model.position(&link.name));
         let doubt = |place: EntryId| {
-            let doubt =
-                self.doubts.get(&self.key(place)).filter(|it| it.subject == DoubtSubject::Join)?;
+            let doubt = self
+                .open
+                .doubts
+                .get(&self.key(place))
+                .filter(|it| it.subject == DoubtSubject::Join)?;
             let (Words { en, zh }, header) = (doubt.in_input(self.sources), self.key(place).1);
             Some(words!("{header} {en}", "{header}：{zh}"))
         };
         let merges_people = link
-            .and_then(|link| self.assessments.get(&self.key((at, link))))
+            .and_then(|link| self.open.assessments.get(&self.key((at, link))))
             .is_some_and(|found| found.evidence.contains(&Clue::SeveralSites));
         let inputs = link.iter().flat_map(|link| &examples[*link]);
         let status = status(self.fitted.unseen_tables.get(&file), &model.confirmed_by);
+        let source = self.files.source(at);
         TableLine {
+            lasting_name: self.files.lasting_name(&file),
+            is_named: source.is_some_and(|source| source.stated_name.is_some()),
+            layout: source.map(|source| source.layout.clone()).unwrap_or_default(),
             is_listed: self.listed.has_table(&model.file),
             patient: Patient::new(model),
             series: series::folder(model, &file),
@@ -185,8 +180,9 @@ impl<'a> SheetProposer<'a> {
             let at = (0..self.models.len()).find(is_named)?;
             Some((at, self.models[at].position(header)?))
         };
-        let guessed = self.assessments.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
-        let checked = self.doubts.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
+        let guessed =
+            self.open.assessments.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
+        let checked = self.open.doubts.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
         let others = guessed.chain(checked).filter_map(|(file, header)| locate(file, header));
         let may_join = |(table, at): EntryId| !self.models[table].columns[at].joins_nothing;
         let others = others.filter(|other| may_join(*other) && may_join(place));
@@ -217,32 +213,12 @@ impl<'a> SheetProposer<'a> {
         let status = status(novelty.or(of_table), &model.confirmed_by);
         let forms = self.samples.forms(&table.file, place.1).usual();
         let distinct = self.samples.distinct(&table.file, place.1);
-        // The table's line has the doubts about a key.
-        let doubt = self.doubts.get(&self.key(place));
-        let doubt =
-            doubt.filter(|doubt| doubt.subject != DoubtSubject::Join || model.key.is_none());
-        let is_exposed =
-            handling.is_readable && distinct > 0 && !model.follows_host() && !status.is_confirmed();
-        let precaution = self.assessments.get(&self.key(place)).filter(|found| {
-            found.sign == Some(Clue::Precaution) && !status.is_confirmed() && !model.remove
-        });
-        let precaution = precaution.and_then(|found| doubts::sign(found));
-        let is_precaution = precaution.is_some();
-        let doubt = doubt.filter(|doubt| doubt.subject != DoubtSubject::Guess && !is_precaution);
-        let suspicion = precaution.or_else(|| is_exposed.then(|| self.suspicion(place, &forms))?);
-        let is_stamp = handling.change == Change::Shifted
-            && distinct == 1
-            && table.link().is_some()
-            && !model.export_stamp
-            && self.samples.filled(&table.file, place.1) >= MANY_ROWS;
-        let suspicion = suspicion.or((is_stamp && !status.is_confirmed()).then(|| ONE_DAY.into()));
-        let may_leak =
-            doubt.is_some_and(|it| matches!(it.subject, DoubtSubject::Leak | DoubtSubject::Join));
-        let needs_answer = suspicion.is_some() || is_exposed && may_leak;
+        let Standing { is_open: needs_answer, is_precaution, suspicion, doubt } =
+            self.open.standing((table, place.1), &handling, status.is_confirmed());
         let aspects = Aspect::ALL.into_iter().filter(|it| *it != Aspect::Leaves || !needs_answer);
-        let doubt = doubt.filter(|it| it.subject != DoubtSubject::Other || suspicion.is_none());
         let evidence = objection.cloned().or(doubt.map(|doubt| doubt.in_input(self.sources)));
-        let treatment = treatment(&handling, &examples);
+        let is_hidden = self.files.is_hidden(place);
+        let treatment = if is_hidden { HIDDEN.into() } else { treatment(&handling, &examples) };
         let entry = Entry {
             id: self.id(place),
             header: model.name.clone(),
@@ -273,23 +249,11 @@ impl<'a> SheetProposer<'a> {
         );
         // A line in bulk would hide where a variable is, and what it gives away.
         let is_plain = !entry.is_derived()
+            && !is_hidden
             && !model.roles.contains(&Role::Group)
             && location(model).is_none()
             && table.date_with_part(model).is_none();
         (entry, bulk.filter(|_| is_plain))
-    }
-
-    /// Why a column that leaves readable may identify.
-    fn suspicion(&self, place: EntryId, forms: &BTreeSet<Form>) -> Option<Words> {
-        let (table, at) = (&self.models[place.0], place.1);
-        let column = ExposedColumn {
-            model: &table.columns[at],
-            forms,
-            assessment: self.assessments.get(&self.key(place)).copied(),
-            is_rare: !table.reference && self.samples.is_rare(&table.file, at),
-            is_numeric: self.samples.median(&table.file, at).is_some(),
-        };
-        column.evidence().or_else(|| self.samples.stray_identifier(table, at))
     }
 
     fn is_listed(&self, place: EntryId) -> bool {
@@ -349,12 +313,6 @@ fn names(tables: &[Table], sources: &[Source]) -> Vec<(String, String)> {
     files().map(|file| (file.to_owned(), name(file).to_owned())).collect()
 }
 
-const MANY_ROWS: usize = 20;
-
-const ONE_DAY: Text = Text::new(
-    "has one date for all patients, which reveals their shifts; it may be the time of the export",
-    "所有患者的日期相同，会暴露各自的平移量；可能是导出时间",
-);
 const FOREIGN: Text = Text::new(
     "the source dictionary describes none of these tables; it may be that of another source",
     "源数据字典与这些表均不对应，可能属于其他数据源",

@@ -10,6 +10,7 @@
 mod delivered_items;
 mod entries;
 mod matching;
+mod merge;
 mod standards;
 pub(crate) mod variables;
 mod withholding;
@@ -26,8 +27,11 @@ use self::entries::is_closed;
 pub(crate) use self::entries::{STANDARD, blank, has_confirmations, is_blank, recover, unanswered};
 use self::matching::{ExportedTable, file_headers, match_tables, respell};
 pub(crate) use self::matching::{headers, series, updated, with_headers};
+pub use self::merge::MergedDictionary;
 pub(crate) use self::standards::confirm_standards;
-pub(crate) use self::withholding::{list, require_confirmation, withhold_as_recorded};
+pub(crate) use self::withholding::{
+    list, require_confirmation, withhold_as_recorded, withhold_open,
+};
 use crate::check::TableSamples;
 use crate::file_names::rename_in_schema;
 use crate::source::Source;
@@ -93,6 +97,8 @@ impl FittedDictionary {
     /// The declarations for inference. `withholds` closes the questions about unseen columns.
     pub(crate) fn declarations(&self, withholds: bool) -> Schema {
         let mut tables = self.tables.clone();
+        // A model is known by its file in the release, which has the lasting name already.
+        tables.values_mut().for_each(|table| table.name = None);
         if tables.values().any(has_confirmations) {
             // Elsewhere, an entry with only a name withdraws an answer of the study's record.
             tables.values_mut().for_each(|table| table.columns.retain(|it| !is_blank(it)));
@@ -111,6 +117,8 @@ impl FittedDictionary {
     pub(crate) fn for_record(&self, sources: &[Source]) -> Vec<Table> {
         let present = sources.iter().filter_map(|source| {
             let mut table = self.tables.get(source.input_name())?.clone();
+            // The record has names and layouts under the tags of their files.
+            (table.name, table.layout) = Default::default();
             table.columns.extend(source.located.iter().flat_map(|it| &it.set_aside).cloned());
             Some(table)
         });

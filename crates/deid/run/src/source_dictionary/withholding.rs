@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid_core::needs::Selection;
+use medveil_deid_core::action::Change;
+use medveil_deid_core::confirmation::Unconfirmed;
+use medveil_deid_core::plan::Plan;
 use medveil_errors::{Message, message};
 use medveil_report::Warning;
 use medveil_schema::{Inference, Schema};
@@ -10,10 +12,11 @@ use medveil_words::{Text, Words, words};
 
 use super::entries::is_closed;
 use super::{DictionaryGap, FittedDictionary, series};
-use crate::check::CheckFindings;
+use crate::check::{CheckFindings, ColumnHandling, TableSamples};
 use crate::error::DatasetError;
 use crate::formats::Format;
 use crate::request::Request;
+use crate::sheet::OpenColumns;
 use crate::source::{Source, Sources};
 
 impl FittedDictionary {
@@ -101,8 +104,7 @@ impl FittedDictionary {
                     || self.unseen_columns.contains_key(&(file.to_owned(), column.name.clone()))
                 {
                     let name = model.tables()[at].qualify(&column.name);
-                    let rule = request.plan.rule_in_table(&source.name, &column.name, column.kind);
-                    if rule.is_some_and(|rule| request.plan.rules[rule].action.drops_records()) {
+                    if request.plan.drops_rows_by(&source.name, &column.name, column.kind) {
                         return Err(may_drop_records(&name));
                     }
                     (column.remove, column.confirmed_by) = (true, None);
@@ -136,6 +138,58 @@ pub(crate) fn withhold_as_recorded(request: &Request<'_>, schema: &Schema, sourc
     }
 }
 
+/// Empties the open columns of a draft, and names them in a warning.
+pub(crate) fn withhold_open(
+    plan: &Plan,
+    samples: &TableSamples,
+    (model, findings): (&mut Schema, &mut CheckFindings),
+) {
+    let unconfirmed = Unconfirmed::new(plan, model);
+
+    // A run with a complete schema has no samples, and repeats what that schema says.
+    if unconfirmed.columns.is_empty() || findings.open_questions().is_none() {
+        return;
+    }
+
+    let (evidence, mut places) = (OpenColumns::new(model, samples, findings), Vec::new());
+    for (index, table) in model.tables().iter().enumerate() {
+        let sampled = samples.headers(&table.file).len();
+        for (at, column) in table.columns.iter().enumerate().take(sampled) {
+            // An answer to a question does not confirm a column, but somebody has decided about it.
+            if column.reviewed || !unconfirmed.has_column(&table.file, &column.name) {
+                continue;
+            }
+            let handling = ColumnHandling::new(plan, table, column);
+
+            // Pseudonyms protect a key. Without it, the tables would fall apart, and `lookup`
+            // would let every patient pass.
+            let is_key = column.key.is_some()
+                || table.link() == Some(column)
+                || plan.drops_rows_by(&table.file, &column.name, column.kind);
+            let is_safe =
+                handling.change == Change::Removed || is_key && handling.change.is_token();
+            if !is_safe && evidence.standing((table, at), &handling, false).is_open {
+                places.push((index, at));
+            }
+        }
+    }
+    let Some(&(first, _)) = places.first() else { return };
+
+    let (mut tables, mut names) = (model.tables().to_vec(), Vec::new());
+    for (index, at) in places {
+        let table = &mut tables[index];
+        (table.columns[at].open, table.columns[at].remove) = (true, true);
+        names.push(table.qualify(&table.columns[at].name));
+    }
+    let Words { en, zh } = list(&names, 12);
+    let words = words!(
+        "may identify, and left out of the draft until answered with `medveil review`: {en}",
+        "以下各列可能识别个人，用 `medveil review` 答复之前不写入草稿：{zh}"
+    );
+    findings.warn(&tables[first].file, Warning { code: Warning::UNCONFIRMED_WITHHELD, words });
+    *model = Schema::new(tables).with_assessments(model);
+}
+
 /// Refuses a draft, if the user or the plan demands a confirmed dictionary.
 pub(crate) fn require_confirmation(
     request: &Request<'_>,
@@ -143,14 +197,11 @@ pub(crate) fn require_confirmation(
 ) -> Result<(), DatasetError> {
     let is_required = request.plan.requires_confirmed()
         || request.study.extract().is_some_and(|given| given.requires_confirmation());
-    let model = Selection::new(request.plan, model).listed_part(model);
-    if !is_required || model.is_confirmed() {
+    let unconfirmed = Unconfirmed::new(request.plan, model);
+    if !is_required || unconfirmed.is_empty() {
         return Ok(());
     }
-    let tables = model.tables().iter().filter(|table| table.confirmed_by.is_none());
-    let columns = model.unconfirmed().map(|(table, column)| table.qualify(&column.name));
-    let names: Vec<String> = tables.map(|table| table.file.clone()).chain(columns).collect();
-    let Words { en, zh } = list(&names, 12);
+    let Words { en, zh } = list(&unconfirmed.names(), 12);
     let reason = words!(
         "the release would be a draft, because nobody has confirmed {en}; confirm the source \
          dictionary with `medveil review`, and pass it with --schema",

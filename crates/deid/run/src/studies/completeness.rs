@@ -23,12 +23,10 @@ pub(crate) fn check(
     let origins = changes.origins.iter().flatten().map(|at| *at as usize);
     let released: BTreeMap<usize, String> = origins.zip(image_names(folder)?).collect();
     note_duplicates(inputs, &released, changes);
-    let emptied = folders_with_empty_images(inputs);
-    if released.len() == inputs.len() && emptied.is_empty() {
+    if released.len() == inputs.len() {
         return Ok(());
     }
-    let StudyInventory { studies, mut damaged_folders } = StudyInventory::read(inputs, &released)?;
-    damaged_folders.extend(emptied);
+    let StudyInventory { studies, damaged_folders } = StudyInventory::read(inputs, &released)?;
     // The order of the original UIDs could reveal the order of the studies in time.
     let mut studies = Vec::from_iter(studies.into_values());
     studies.sort_by_key(|study| study.released_as);
@@ -66,21 +64,6 @@ pub(crate) fn check(
 
 fn folder_name(image: &Image) -> &str {
     image.name.rsplit_once('/').map_or("", |(folder, _)| folder)
-}
-
-/// The folders with an empty file that is named like an image beside it, as a failed copy leaves.
-fn folders_with_empty_images(inputs: &[Image]) -> BTreeSet<&str> {
-    let pattern = |path: &Path| Some(path.file_name()?.to_str()?.replace(char::is_numeric, ""));
-    let has_empty_twin = |image: &&Image| {
-        let entries = image.path.parent().and_then(|folder| folder.read_dir().ok());
-        entries.into_iter().flatten().flatten().any(|entry| {
-            entry.metadata().is_ok_and(|file| file.is_file() && file.len() == 0)
-                && pattern(&entry.path()) == pattern(&image.path)
-        })
-    };
-    let one_per_folder: BTreeMap<_, _> =
-        inputs.iter().map(|image| (image.path.parent(), image)).collect();
-    one_per_folder.into_values().filter(has_empty_twin).map(folder_name).collect()
 }
 
 /// The studies of the input, by their original UIDs.
@@ -169,19 +152,4 @@ fn note_duplicates(
 
 fn warn(changes: &mut SourceChanges, code: &'static str, words: Message) {
     changes.warnings.push(Warning { code, words: words.into() });
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_empty_file_is_a_lost_image_only_if_it_is_named_like_one() {
-        let folder = tempfile::tempdir().unwrap();
-        let images = [Image { path: folder.path().join("IM9"), name: "a/IM9".into(), size: 1 }];
-        std::fs::write(folder.path().join("DONE"), []).unwrap();
-        assert!(folders_with_empty_images(&images).is_empty());
-        std::fs::write(folder.path().join("IM10"), []).unwrap();
-        assert_eq!(folders_with_empty_images(&images), ["a"].into());
-    }
 }

@@ -16,6 +16,7 @@ use super::digits::DigitFormat;
 use super::file::hex;
 use super::matching::plain;
 use crate::formats::Format;
+use crate::layouts::{self, RecordedInputs};
 use crate::source_dictionary;
 
 /// The key for [`ReleaseChoices::digits`], in the first file's part of a receipt's `utility`.
@@ -53,6 +54,8 @@ pub(super) struct ReleaseChoices {
     pub(super) common_days: BTreeSet<String>,
     /// Whether the steward has chosen its patient key, which then replaces that of the record.
     pub(super) names_patient: bool,
+    #[serde(default)]
+    pub(super) inputs: RecordedInputs,
 }
 
 /// The parts of a plan on which pseudonyms and date shifts depend.
@@ -117,6 +120,7 @@ impl ReleaseChoices {
             digits: BTreeMap::deserialize(&entries[DIGITS_KEY]).unwrap_or_default(),
             common_days: receipt.common_days(),
             names_patient: false,
+            inputs: layouts::recorded_in(receipt).unwrap_or_default(),
         }
     }
 }
@@ -163,6 +167,11 @@ fn tables(receipt: &Receipt) -> Vec<Table> {
             names.into_iter().map(|name| nameless_table(name)).collect()
         }
     };
+    // That a draft has left a column out is no choice which later releases must follow.
+    for column in tables.iter_mut().flat_map(|table| &mut table.columns).filter(|it| it.open) {
+        (column.open, column.remove) = (false, false);
+    }
+
     // A patient's column that joins nothing has no key, but the record must name it.
     for table in tables.iter_mut().filter(|table| table.through.is_none()) {
         if let Some(at) = table.patient.as_ref().and_then(|name| table.position(name)) {

@@ -1,15 +1,4 @@
-//! Puts a release in place and adds it to its record, as one step.
-//!
-//! ```text
-//!  1  write NAME.move      which names the release's folders
-//!  2  sync the release, and rename it to its `ready` folder
-//!  3  write the registers, and the new record as NAME.next
-//!  4  rename `ready` to the destination                         <- the step has happened
-//!  5  rename NAME.next to NAME.json, and remove NAME.move
-//! ```
-//!
-//! Whoever finds `NAME.move` settles it: if `ready` still exists, all is undone, and otherwise
-//! finished. So it does not matter whether the release has been moved away since.
+//! Adds a release to its study's record, in the [commit](crate::commit) that publishes it.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -17,16 +6,17 @@ use std::path::Path;
 
 use medveil_deid_core::delivery::{Exports, Sealed};
 use medveil_errors::{Message, io_error, message};
-use medveil_platform::sharing;
 use serde::{Deserialize, Serialize};
 
 use super::choices::ReleaseChoices;
-use super::file::{RecordFile, read_key, write_synced};
+use super::file::{RecordFile, read_key};
 use super::history::{Delivery, StoredDelivery};
+use super::killed_delivery;
 use super::record::StoredRecord;
 use crate::error::DatasetError;
-use crate::stage::{Placement, Stage, sync_folder};
-use crate::temporary::uninterrupted;
+use crate::side_file::SideFile;
+use crate::stage::Stage;
+use crate::{commit, temporary};
 
 /// All that a release adds to its record.
 #[derive(Serialize, Deserialize)]
@@ -59,7 +49,7 @@ impl RecordUpdate {
     pub(super) fn commit(
         &self,
         file: &RecordFile,
-        stage: Option<&Stage>,
+        stage: Option<Stage>,
     ) -> Result<StoredRecord, DatasetError> {
         let _lock = file.lock().map_err(|error| file.error(error))?;
         let mut before = settle(file)
@@ -77,16 +67,28 @@ impl RecordUpdate {
         }
         before.add_earlier(&self.earlier);
         let after = self.added_to(before.clone(), is_next);
-        let write = |path: &Path| {
-            self.registers.iter().try_for_each(|register| file.write_register(register))?;
-            file.write(&after, path)
-        };
-        match stage {
-            None => write(file.path()).map_err(|error| file.error(error))?,
-            Some(stage) => publish(file, stage, &write)?,
+        let written = self.write(file, &after, stage);
+        let current = if written.is_ok() { &after } else { &before };
+        file.keep_registers(&current.history.registers());
+        written.inspect_err(|_| file.remove_empty_folders()).map(|()| before)
+    }
+
+    fn write(
+        &self,
+        file: &RecordFile,
+        record: &StoredRecord,
+        stage: Option<Stage>,
+    ) -> Result<(), DatasetError> {
+        // A register has no effect until a record names it.
+        for register in &self.registers {
+            file.write_register(register).map_err(|error| file.error(error))?;
         }
-        file.keep_registers(&after.history.registers());
-        Ok(before)
+        let Some(mut stage) = stage else {
+            return file.write(record).map_err(|error| file.error(error));
+        };
+        stage.sync()?;
+        stage.add(SideFile::shared(file.path(), true)?.with_bytes(file.text(record))?)?;
+        Ok(stage.publish()?)
     }
 
     pub(super) fn changes_withdrawals(&self) -> bool {
@@ -135,7 +137,7 @@ pub fn trial_delivery(key_file: &Path, trial: &Path) -> Option<Delivery> {
 
 /// Finishes or undoes the step of a run that was killed.
 pub(super) fn recover(file: &RecordFile) -> io::Result<()> {
-    if !file.sibling(MOVE).exists() {
+    if !killed_delivery::exists(file) && temporary::folders_in(file.folder()).next().is_none() {
         return Ok(());
     }
     let _lock = file.lock()?;
@@ -159,39 +161,12 @@ fn open_trial(key_file: &Path, trial: &Path) -> Result<(RecordUpdate, RecordFile
     Ok((addition, file.ok_or_else(|| failed(key_file, ErrorKind::NotFound.into()))?))
 }
 
-fn publish(
-    file: &RecordFile,
-    stage: &Stage,
-    write_record: &dyn Fn(&Path) -> io::Result<()>,
-) -> Result<(), DatasetError> {
-    let failed = |error: io::Error| file.error(error);
-    let steps = || -> Result<(), DatasetError> {
-        let placement = serde_json::json!(stage.placement()).to_string();
-        write_synced(&file.sibling(MOVE), placement.as_bytes()).map_err(failed)?;
-        stage.make_ready()?;
-        write_record(&file.sibling(NEXT)).map_err(failed)?;
-        Ok(stage.publish_ready()?)
-    };
-    stage.sync()?;
-    uninterrupted(|| steps().and(settle(file).map_err(failed)))
-}
-
-/// The caller holds the lock. Each part can be repeated, should this be killed as well.
+/// The caller holds the lock, so no commit that it finds is still running.
 pub(super) fn settle(file: &RecordFile) -> io::Result<()> {
-    let (note, next) = (file.sibling(MOVE), file.sibling(NEXT));
-    if !note.exists() {
-        return Ok(());
+    if killed_delivery::exists(file) {
+        killed_delivery::settle(file)?;
     }
-    let placement: Placement = serde_json::from_slice(&fs::read(&note)?)?;
-    match (next.exists(), placement.is_waiting()?) {
-        (true, true) => fs::remove_file(&next)?,
-        (true, false) => sharing::rename(&next, file.path())?,
-        (false, _) => {}
-    }
-    note.parent().into_iter().for_each(sync_folder);
-    placement.clean_up()?;
-    fs::remove_file(note)
+    temporary::remove_stale(file.folder());
+    // A record whose commit cannot be settled must not be followed.
+    temporary::folders_in(file.folder()).try_for_each(|folder| commit::settle(&folder).map(drop))
 }
-
-const MOVE: &str = "move";
-const NEXT: &str = "next";

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, ErrorKind, Write as _};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -17,10 +17,10 @@ use sha2::{Digest, Sha256};
 
 use super::migration;
 use super::record::StoredRecord;
+use crate::commit::write_synced;
 use crate::error::DatasetError;
 use crate::key_file;
 use crate::secret_files::RECORDS_SUFFIX;
-use crate::stage::sync_folder;
 
 pub(super) struct RecordFile {
     path: PathBuf,
@@ -179,10 +179,41 @@ impl RecordFile {
 
     /// Without the lock, one of two simultaneous runs could undo the other's update.
     pub(super) fn lock(&self) -> io::Result<File> {
-        let path = self.path.with_file_name("lock");
-        fs::create_dir_all(path.parent().unwrap_or(&path))?;
-        let file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
-        sharing::lock(&file).map(|()| file)
+        loop {
+            fs::create_dir_all(self.folder())?;
+            let mut options = OpenOptions::new();
+            let file =
+                options.read(true).append(true).create(true).open(self.folder().join(LOCK))?;
+            sharing::lock(&file)?;
+            if !is_removed(&file)? {
+                return Ok(file);
+            }
+        }
+    }
+
+    /// Fails if the record could not be written. It creates nothing, since the run may yet fail.
+    pub(super) fn check_writable(&self) -> io::Result<()> {
+        match self.folder().parent().filter(|_| !self.folder().exists()) {
+            Some(beside_key) => tempfile::tempfile_in(beside_key).map(drop),
+            None => self.lock().map(drop),
+        }
+    }
+
+    /// Removes the folders that a failed run has made for a key's first record. The caller holds
+    /// the lock.
+    pub(super) fn remove_empty_folders(&self) {
+        let _ = fs::remove_dir(self.registers());
+        let has_only_lock = self.folder().read_dir().is_ok_and(|entries| entries.count() == 1);
+        // Elsewhere, a waiting run could not tell that its lock is gone.
+        if cfg!(unix) && has_only_lock {
+            let _ = fs::remove_file(self.folder().join(LOCK));
+            let _ = fs::remove_dir(self.folder());
+        }
+    }
+
+    /// The folder of all records of the key.
+    pub(super) fn folder(&self) -> &Path {
+        self.path.parent().unwrap_or(&self.path)
     }
 
     /// The other key may return, and a damaged record may still be of use to its owner.
@@ -192,8 +223,13 @@ impl RecordFile {
         sharing::rename(&self.path, &free.unwrap_or_default())
     }
 
-    /// Writes a record to this file's path or a sibling.
-    pub(super) fn write(&self, record: &StoredRecord, path: &Path) -> io::Result<()> {
+    /// Replaces the record, without a release.
+    pub(super) fn write(&self, record: &StoredRecord) -> io::Result<()> {
+        write_synced(&self.path, self.text(record).as_bytes())
+    }
+
+    /// The content of the file for a record.
+    pub(super) fn text(&self, record: &StoredRecord) -> String {
         let mut content = json!({
             "format": format!("{FORMAT}{VERSION}"),
             "study": self.study.id(),
@@ -202,7 +238,7 @@ impl RecordFile {
             "history": record.history,
         });
         content["mac"] = self.mac(&mut content).into();
-        write_synced(path, format!("{content:#}\n").as_bytes())
+        format!("{content:#}\n")
     }
 
     /// The record can release a column, so only the key holder may write it.
@@ -212,22 +248,14 @@ impl RecordFile {
     }
 }
 
-/// Replaces a file as a whole, and waits until it is on the disk.
-pub(super) fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let new = path.with_extension("new");
-    let replace = || {
-        let mut file = File::create(&new)?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        sharing::rename(&new, path)
-    };
-    if let Err(error) = replace() {
-        let _ = fs::remove_file(&new);
-        return Err(error);
-    }
-    // The folder itself may be new.
-    path.ancestors().skip(1).take(2).for_each(sync_folder);
-    Ok(())
+#[cfg(unix)]
+fn is_removed(file: &File) -> io::Result<bool> {
+    Ok(std::os::unix::fs::MetadataExt::nlink(&file.metadata()?) == 0)
+}
+
+#[cfg(not(unix))]
+fn is_removed(file: &File) -> io::Result<bool> {
+    file.metadata().map(|_| false)
 }
 
 /// All links to one key share its records.
@@ -245,6 +273,7 @@ pub(super) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
+const LOCK: &str = "lock";
 const FORMAT: &str = "medveil-study-v";
 const VERSION: u32 = 4;
 

@@ -18,7 +18,7 @@
 //! | `matching` | finds a release's tables and keys in the record |
 //! | `schema`, `digits` | applies the record to a new schema; leading zeros |
 //! | `common_days` | the days that must not be shifted, however few patients have them |
-//! | `migration`, `plain_keys`, `last_release` | continue the studies of earlier programs |
+//! | `migration`, `plain_keys`, `last_release`, `killed_delivery` | continue older studies |
 //! | `differences` | says where a release does not join the earlier ones |
 
 mod choices;
@@ -28,6 +28,7 @@ mod differences;
 mod digits;
 mod file;
 mod history;
+mod killed_delivery;
 mod last_release;
 mod loading;
 mod matching;
@@ -43,6 +44,7 @@ mod schema;
 mod staging;
 mod terms;
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -67,6 +69,7 @@ use self::schema::{FollowedChoices, RecordFollower};
 use crate::check::{CheckFindings, TableSamples};
 use crate::error::DatasetError;
 use crate::key_file;
+use crate::layouts::RecordedInputs;
 use crate::request::{Request, RunOutcome};
 use crate::schema::InputTables;
 use crate::source::Source;
@@ -153,6 +156,12 @@ impl StudyRecord {
     /// The source dictionary that the study's releases have followed.
     pub(crate) fn dictionary(&self) -> &[Table] {
         &self.record.dictionary
+    }
+
+    /// The statements that the study's releases have followed, and the names of their tables.
+    pub(crate) fn inputs(self) -> (RecordedInputs, BTreeSet<String>) {
+        let names = self.record.delivered_names();
+        (self.record.inputs, names)
     }
 
     pub(crate) fn remember(&self, dictionary: Vec<Table>) {

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::delivery::Sealed;
-use medveil_deid_core::needs::Selection;
 use medveil_schema::{header_key, table_name};
 
 use super::file::hex;
@@ -38,7 +37,7 @@ impl StoredDelivery {
             time: request.time.to_owned(),
             release: hex(&receipt.mac[..8]),
             plan: format!("{}@{}", head.name, head.version),
-            draft: !Selection::new(request.plan, &schema).listed_part(&schema).is_confirmed(),
+            draft: receipt.draft,
             counts: outcome
                 .delivery_counts()
                 .filter(|counts| counts.patients + counts.waiting + counts.gone > 0),

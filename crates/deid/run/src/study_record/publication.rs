@@ -7,22 +7,48 @@ use medveil_report::Warning;
 use serde_json::json;
 
 use super::commit::RecordUpdate;
-use super::file::RecordFile;
+use super::file::{RecordFile, RecordState};
 use super::register::exclusion;
 use super::{StudyRecord, differences, notices};
 use crate::error::DatasetError;
 use crate::request::{Request, RunOutcome};
+use crate::side_file::SideFile;
 use crate::stage::Stage;
 use crate::succession::is_named;
 
-impl StudyRecord {
-    /// Puts a release in place and records it. Then adds the warnings for the steward.
+/// A delivery that enters its study's record when it is published.
+pub(crate) struct Recording<'a> {
+    file: &'a RecordFile,
+    addition: RecordUpdate,
+    /// The differences from earlier releases that the steward has been told.
+    told: Vec<Message>,
+}
+
+impl Recording<'_> {
+    /// Puts the release in place and records it.
     pub(crate) fn publish(
-        &self,
-        request: &Request<'_>,
+        self,
         stage: Stage,
         outcome: &mut RunOutcome,
     ) -> Result<(), DatasetError> {
+        let before = self.addition.commit(self.file, Some(stage))?;
+
+        // A run that could not wait for its turn may have been overtaken.
+        let mut more = differences::find(&before, &self.addition.choices);
+        more.retain(|difference| !self.told.contains(difference));
+        warn(outcome, Warning::STUDY_DIFFERS, more);
+        Ok(())
+    }
+}
+
+impl StudyRecord {
+    /// Adds the warnings for the steward. Returns `None` if there is nothing to record.
+    pub(crate) fn prepare(
+        &self,
+        request: &Request<'_>,
+        stage: &mut Stage,
+        outcome: &mut RunOutcome,
+    ) -> Result<Option<Recording<'_>>, DatasetError> {
         let addition = self.addition(request, outcome);
         let RecordUpdate { choices, entry, .. } = &addition;
         let is_frozen = outcome.delivery_counts().is_some_and(|own| own.labels == Labels::Frozen);
@@ -34,43 +60,54 @@ impl StudyRecord {
         notes.extend(notices::inherited(choices.precedent));
         notes.extend(notices::summary(entry, request));
         let mut found = differences::find(&self.record, choices);
-        match self.file_to_add_to(request, &addition) {
-            Ok(Some(file)) => {
-                let mut more = differences::find(&addition.commit(file, Some(&stage))?, choices);
-                more.retain(|difference| !found.contains(difference));
-                found.append(&mut more);
-            }
-            Ok(None) => stage.publish()?,
+        self.stage_trial(request, &addition, stage)?;
+        let file = match self.file_to_add_to(request, &addition) {
+            Ok(file) => file,
             // A withdrawal that is not recorded would never reach the recipient.
             Err(reason) if addition.changes_withdrawals() => {
                 return Err(crate::succession::stop(request, reason));
             }
             Err(reason) => {
-                stage.publish()?;
                 notices.push(phrase!(
                     "the study's choices were not recorded ({reason}); name all its releases with \
                      --earlier in the next run, so that they join and keep their labels",
                     "未能保存研究记录（{reason}）；下次运行时请用 --earlier 指定历次发布包，\
                      以便相互关联并沿用标签"
                 ));
+                None
             }
+        };
+
+        // Another run may have added to the record since this one has read it.
+        if let Some(RecordState::Record(mut latest)) = file.map(RecordFile::read) {
+            latest.add_earlier(&self.earlier);
+            let mut more = differences::find(&latest, choices);
+            more.retain(|difference| !found.contains(difference));
+            found.append(&mut more);
         }
+        let told = found.clone();
         found.extend(differences::of_zeros(&self.followed().misspelt));
         found.extend(differences::of_earlier_releases(&outcome.released.receipt));
-        let all = [
-            (Warning::STUDY_DIFFERS, found),
-            (Warning::STUDY_RECORD, notices),
-            (Warning::STUDY_FOLLOWED, notes),
-        ];
-        let Some(first) = outcome.released.report.files.first_mut() else { return Ok(()) };
-        for (code, messages) in all {
-            let warn = |text: Message| Warning { code, words: text.into() };
-            first.warnings.extend(messages.into_iter().map(warn));
-        }
-        Ok(())
+        warn(outcome, Warning::STUDY_DIFFERS, found);
+        warn(outcome, Warning::STUDY_RECORD, notices);
+        warn(outcome, Warning::STUDY_FOLLOWED, notes);
+        Ok(file.map(|file| Recording { file, addition, told }))
     }
 
-    /// `None` if there is nothing to record. A trial leaves its addition in its own file.
+    /// A trial leaves its addition in its own file, which replaces only that of another trial.
+    fn stage_trial(
+        &self,
+        request: &Request<'_>,
+        addition: &RecordUpdate,
+        stage: &mut Stage,
+    ) -> Result<(), DatasetError> {
+        let place = request.study.record_place().filter(|_| self.file.is_some());
+        let Some(path) = place.and_then(|place| place.trial.as_ref()) else { return Ok(()) };
+        let file = SideFile::private(path, RecordUpdate::read(path).is_ok())?;
+        Ok(stage.add(file.with_bytes(json!(addition).to_string())?)?)
+    }
+
+    /// `None` if there is nothing to record.
     fn file_to_add_to(
         &self,
         request: &Request<'_>,
@@ -80,19 +117,14 @@ impl StudyRecord {
         let Some(file) = &self.file else {
             return Err(phrase!("the key is not in a regular file", "密钥不在普通文件中"));
         };
-        let is_writable = file.lock().map(drop);
+        let is_writable = file.check_writable();
         let is_known = || {
             let mut after = self.record.clone();
             after.add(&addition.choices);
             self.earlier.is_empty() && after.has_choices_of(&self.record)
         };
         let found = match &place.trial {
-            Some(trial) if trial.exists() && RecordUpdate::read(trial).is_err() => {
-                Err(std::io::ErrorKind::AlreadyExists.into())
-            }
-            Some(trial) => {
-                std::fs::write(trial, json!(addition).to_string()).and(is_writable).map(|()| None)
-            }
+            Some(_) => is_writable.map(|()| None),
             // A record that has all choices already may lie in a read-only folder.
             None if is_writable.is_err() && addition.entry.register.is_none() && is_known() => {
                 Ok(None)
@@ -130,4 +162,9 @@ impl StudyRecord {
             replaces: self.start.replaces,
         }
     }
+}
+
+fn warn(outcome: &mut RunOutcome, code: &'static str, messages: Vec<Message>) {
+    let Some(first) = outcome.released.report.files.first_mut() else { return };
+    first.warnings.extend(messages.into_iter().map(|text| Warning { code, words: text.into() }));
 }

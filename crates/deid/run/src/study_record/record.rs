@@ -16,6 +16,7 @@ use super::choices::{
 use super::digits::DigitFormat;
 use super::history::StoredHistory;
 use super::matching::{NameSimilarity, TableMatch, TableMatches};
+use crate::layouts::{self, RecordedInputs};
 use crate::request::Request;
 use crate::source::Source;
 use crate::source_dictionary::{headers, is_blank, updated};
@@ -44,6 +45,12 @@ pub(super) struct StoredRecord {
     pub(super) dictionary: Vec<Table>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) common_days: BTreeSet<String>,
+    /// The stated layouts and lasting names.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) inputs: RecordedInputs,
+    /// Those of the names of `tables` that only drafts have had.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) draft_names: BTreeSet<String>,
 }
 
 /// Columns that join, within a release and between releases.
@@ -77,7 +84,23 @@ pub(super) struct TableLayout {
 impl StoredRecord {
     /// Adds the choices of a run, which has followed this record.
     pub(super) fn add(&mut self, choices: &ReleaseChoices) {
-        self.merge(choices, choices.names_patient);
+        // Nobody has received a draft, so its names bind no later release.
+        if choices.dictionary.is_empty() {
+            let delivered = self.delivered_names();
+            self.merge(choices, choices.names_patient);
+            self.draft_names = &self.table_names() - &delivered;
+        } else {
+            self.merge(choices, choices.names_patient);
+        }
+    }
+
+    /// The names under which the recipient has tables, without folders and extensions.
+    pub(super) fn delivered_names(&self) -> BTreeSet<String> {
+        &self.table_names() - &self.draft_names
+    }
+
+    fn table_names(&self) -> BTreeSet<String> {
+        self.tables.iter().flat_map(|layout| &layout.names).cloned().collect()
     }
 
     /// Adds the releases that the record does not know. The first is taken for the study's first.
@@ -129,6 +152,10 @@ impl StoredRecord {
         self.add_patient_keys(choices, &names, leads);
         self.add_layouts(layouts, replaced);
         self.dictionary = updated(&self.dictionary, &choices.dictionary);
+        layouts::update(&mut self.inputs, &choices.inputs);
+        for table in &choices.tables {
+            self.draft_names.remove(table_name(&table.file));
+        }
         self.add_plan(&choices.plan);
         let is_new = |format: &Origin| !self.formats.contains(format);
         let new: Vec<Origin> = choices.formats.iter().copied().filter(is_new).collect();

@@ -156,7 +156,7 @@ impl StudyRecord {
     ) -> Result<(), DatasetError> {
         let is_continued = self.start.id().has_labels && request.earlier.is_empty();
         if let Some(file) = self.file.as_ref().filter(|_| is_continued) {
-            file.lock().map_err(|error| file.error(error))?;
+            file.check_writable().map_err(|error| file.error(error))?;
         }
         let is_trial = request.study.record_place().is_some_and(|place| place.trial.is_some());
         if is_trial || !succession::is_named(request) {

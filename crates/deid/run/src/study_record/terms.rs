@@ -95,7 +95,7 @@ impl StudyRecord {
             register.enter(&terms.list, self.occasion.unwrap_or_default());
         }
         stored.history.set_withdrawals(Sealed::new(file.study(), &register.withdrawals));
-        file.write(&stored, file.path())
+        file.write(&stored)
     }
 }
 

@@ -284,6 +284,7 @@ impl Succession {
         request: &Request<'_>,
         (measurement, compared): (&mut Measurement, Option<&mut Earlier>),
         written: (&Path, &[FileReceipt]),
+        absence_in_doubt: Option<Message>,
         job: &Job<'_>,
     ) -> Result<Option<Delivered>, DatasetError> {
         if !self.is_delivery {
@@ -298,9 +299,14 @@ impl Succession {
             labels: self.before.labels.clone(),
             ..Labelling::default()
         });
-        let Turnover { mut counts, deletions, kept, mut warnings } =
-            Turnover::new(request, &self.before, (&self.roll, &self.dropped), &labelling)
-                .map_err(|reason| stop(request, reason))?;
+        let Turnover { mut counts, deletions, kept, mut warnings } = Turnover::new(
+            request,
+            &self.before,
+            (&self.roll, &self.dropped),
+            &labelling,
+            absence_in_doubt,
+        )
+        .map_err(|reason| stop(request, reason))?;
         counts.number = self.before.deliveries + 1;
         counts.labels = labels;
 

@@ -27,11 +27,13 @@ pub(super) struct Turnover {
 
 impl Turnover {
     /// `dropped` are the patients of the records that the plan has left out.
+    /// `absence_in_doubt` is the reason to stop before absence alone puts somebody on the list.
     pub(super) fn new(
         request: &Request<'_>,
         before: &Register,
         (now, dropped): (&Roll, &BTreeSet<u64>),
         labelling: &Labelling,
+        absence_in_doubt: Option<Message>,
     ) -> Result<Turnover, Message> {
         let mut turnover = Turnover::default();
         let (held, waiting) = (&before.roll, &labelling.waiting);
@@ -52,6 +54,10 @@ impl Turnover {
             held.patients().filter(is_missing).partition(|id| {
                 is_complete && !now.is_empty() || withdrawn.contains(id) || dropped.contains(id)
             });
+        let is_only_absent = |id: &u64| !withdrawn.contains(id) && !dropped.contains(id);
+        if let Some(reason) = absence_in_doubt.filter(|_| gone.iter().any(is_only_absent)) {
+            return Err(reason);
+        }
         let counts = &mut turnover.counts;
         counts.patients = now.patients().count() as u64;
         counts.added = now.patients().filter(|patient| !held.contains(*patient)).count() as u64;

@@ -296,7 +296,7 @@ fn other_codings_of_quasi_identifiers_do_not_undo_k() {
 
 #[test]
 fn unmeasured_requirement_is_not_met_and_raises_questions() {
-    let rows = (0..60).map(|row| format!("{},{},{}.5", 500 + row, row * 7 % 5, row));
+    let rows = (0..60).map(|row| format!("{},{},{}.5", 500 + row, row * 7 % 5, row * 37 % 61));
     let extract = Extract::new().table("t", "patient_id,zq,ldl", rows);
     let released = extract.run(CONTROLLED).unwrap();
     assert_eq!(released.report.verdict, Verdict::NotMeasured);
@@ -410,8 +410,8 @@ fn join_with_missing_values_is_not_reported_as_whole() {
     let code = |n: usize| format!("K{}Q", 100 + n * 7);
     let codes = (0..40).map(|n| format!("{},kind {n}", code(n)));
     let rows = (0..210).map(|row| format!("{},{}", 500 + row, code(row % 42)));
-    let extract = Extract::new().table("codes", "code,description", codes);
-    let released = extract.table("t", "patient_id,code", rows).run(LIMITED).unwrap();
+    let extract = Extract::new().table("codes", "test_code,description", codes);
+    let released = extract.table("t", "patient_id,test_code", rows).run(LIMITED).unwrap();
     assert_eq!(warnings(&released, Warning::JOIN_CHECKED), "");
     assert!(warnings(&released, "join-orphans").contains("2 of 42"));
 }

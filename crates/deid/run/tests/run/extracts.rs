@@ -132,7 +132,9 @@ fn hospital() -> Folder {
     Folder::new()
         .table("patients", "id,born,sex", |n| format!("{},19{}-03-09,F", n + 1, 50 + 2 * n))
         .table("visits", "id,patient_id,seen", |n| format!("{},{},{}", ROWS - n, n + 1, date(n)))
-        .table("labs", "visit_id,drawn,ferritin", |n| format!("{},{},{n}.5", ROWS - n, date(n)))
+        .table("labs", "visit_id,drawn,ferritin", |n| {
+            format!("{},{},{}.5", ROWS - n, date(n), 40 + n * 7 % 11)
+        })
 }
 
 #[test]
@@ -235,7 +237,7 @@ fn unknown_columns_are_judged_by_their_values() {
         let (arm, name) = [("obs", "Laura Brown"), ("lev", "Peter Young")][n % 2];
         format!(
             "{n},{},{arm},{},{},{name},{}",
-            n * 37,
+            n * n % 23 * 37,
             310_100 + n % 3,
             7_310_042 + n * 977,
             date(n)
@@ -352,9 +354,9 @@ fn omop_keeps_its_types() {
 #[test]
 fn coded_headers_of_known_schemas_are_understood() {
     let folder = Folder::new()
-        .table("dm", "USUBJID,INVNAM,VISITDY", |n| format!("02-110-{},Xq,{n}", 3000 + n))
+        .table("dm", "USUBJID,INVNAM,VISITDY", |n| format!("02-110-{},Xq,{}", 3000 + n, n * 7 % 11))
         .table("bills", "psn_no,mdtrt_id,emp_name,hifp_pay", |n| {
-            format!("{n},{n},Xq,{}", 52_001 + n)
+            format!("{n},{n},Xq,{}", 52_001 + n * 7 % 11)
         });
     folder.release(LIMITED);
     assert!(
@@ -391,7 +393,9 @@ fn residual_check_removes_names_that_only_another_table_knows() {
         0 => "0,asthma vrabec,ysolde slept well".to_owned(),
         _ => format!("{n},asthma,slept well"),
     });
-    assert!(folder.release(LIMITED).contains("residual"));
+    let plan = Plan::from_toml(builtin::text(LIMITED).unwrap()).unwrap();
+    let answers = crate::common::runs::answering_open(&plan, &[folder.0.path().join("in")]);
+    assert!(codes(&folder.run(LIMITED, "", answers).unwrap()).contains("residual"));
     assert_eq!(folder.out("t.diagnosis")[..2], ["", "asthma"]);
     assert_eq!(folder.out("t.comment")[0], "[person-name] slept well");
 }

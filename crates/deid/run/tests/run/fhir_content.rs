@@ -227,11 +227,11 @@ fn a_study_has_one_new_uid_in_tables_and_resources() {
 }
 
 #[test]
-fn a_vcf_is_withheld_and_not_taken_for_a_table() {
+fn a_vcf_is_skipped_and_not_taken_for_a_table() {
     let vcf = "##fileformat=VCFv4.3\n#CHROM\tPOS\tID\tS_Ilse\n1\t10\t.\t0/1\n1\t20\t.\t0/0\n";
     let Release { warnings, folder, .. } = release(SAFE_HARBOR, &[], &[("calls.tsv", vcf)]);
     assert!(!folder.path().join("out/calls.tsv").exists());
-    assert!(warnings.contains("1 other input file was withheld"), "{warnings}");
+    assert!(!warnings.contains("incomplete"), "{warnings}");
 }
 
 #[test]

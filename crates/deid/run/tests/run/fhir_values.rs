@@ -337,6 +337,17 @@ fn labels_stand_in_a_new_meta_where_rules_remove_the_old_one() {
 }
 
 #[test]
+fn an_element_that_selects_resources_is_left_to_the_other_rules() {
+    let patient = |name| format!(r#"{{"resourceType":"Patient","name":[{{"family":"{name}"}}]}}"#);
+    let filter = ("Patient.name.family", "{ drop-row = { values = [\"Test\"] } }");
+    for rules in [[filter, ("Patient.name", REDACT)], [("Patient.name", REDACT), filter]] {
+        assert_eq!(run(KEEP, &rules, &patient("Test")).unwrap().0, RecordOutcome::Dropped);
+        let (outcome, out, _) = run(KEEP, &rules, &patient("Zarvath")).unwrap();
+        assert!(outcome == RecordOutcome::Written && !out.contains("Zarvath"), "{out}");
+    }
+}
+
+#[test]
 fn a_rule_can_drop_the_record_or_its_entry() {
     let patient = r#"{"resourceType":"Patient","id":"p","name":[{"family":"Li"}]}"#;
     let rules = [("Patient.name", "\"drop-row\"")];

@@ -10,8 +10,10 @@ use std::sync::atomic::AtomicBool;
 use arrow_array::{ArrayRef, Float64Array, RecordBatch};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::{Invalid, Plan, builtin};
-use medveil_deid_core::study::MasterKey;
-use medveil_run::{Discovery, Released, Request, declare_formats, deidentify, open_content};
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_run::{
+    DatasetError, Discovery, Released, Request, declare_formats, deidentify, open_content,
+};
 use parquet::arrow::ArrowWriter;
 use rust_xlsxwriter::{ExcelDateTime, Format, Workbook};
 use tempfile::TempDir;
@@ -50,13 +52,40 @@ impl Extract {
         released
     }
 
+    /// Accepts the losses at which a run of the folder stops, and releases it.
+    fn release_without(&self, lost: &[&str], plan: &Plan) -> Released {
+        let (inputs, out, cancelled) =
+            ([self.path("in")], self.path("out"), AtomicBool::new(false));
+        let (study, job) = (self.accepting(lost, plan), runs::job(&cancelled));
+        let released = runs::release_for(plan, &study, [1; 32], &inputs, &out, &job);
+        runs::prove(&inputs, &out, &job);
+        released
+    }
+
+    fn accepting(&self, lost: &[&str], plan: &Plan) -> Study {
+        let Err(DatasetError::Lost(open)) = self.run("in", plan, &runs::study(plan, "s")) else {
+            panic!("the run stops at its losses")
+        };
+        assert_eq!(Vec::from_iter(open.losses().iter().map(|loss| &loss.file)), lost);
+        let accepted = open.losses().iter().map(|loss| loss.accept("Lin").unwrap());
+        let dictionary = medveil_schema::Schema::default().accepting(accepted);
+        runs::study(plan, "s")
+            .with_extract(medveil_deid_core::extract::Extract::declared(dictionary))
+    }
+
     /// The message of a run that fails and leaves nothing behind.
     fn error(&self, input: &str, plan: &Plan) -> String {
+        let done = self.run(input, plan, &runs::study(plan, "s"));
+        assert_eq!(self.0.path().read_dir().unwrap().count(), 1);
+        done.err().unwrap().to_string()
+    }
+
+    fn run(&self, input: &str, plan: &Plan, study: &Study) -> Result<Released, DatasetError> {
         let request = Request {
             inputs: &[self.path(input)],
             plan,
             key: &MasterKey::from_bytes([7; 32]),
-            study: &runs::study(plan, "s"),
+            study,
             folder: None,
             earlier: &[],
             output_leaf_key: [1; 32],
@@ -64,10 +93,7 @@ impl Extract {
             language: Language::En,
             settled: &BTreeMap::new(),
         };
-        let done =
-            deidentify(&request, &self.path("out"), false, &runs::job(&AtomicBool::new(false)));
-        assert_eq!(self.0.path().read_dir().unwrap().count(), 1);
-        done.err().unwrap().to_string()
+        deidentify(&request, &self.path("out"), false, &runs::job(&AtomicBool::new(false)))
     }
 
     fn text(&self, name: &str) -> String {
@@ -142,7 +168,7 @@ fn a_registered_folder_skips_the_attribute_files_of_macos() {
 }
 
 #[test]
-fn files_that_break_late_are_withheld_whole_and_only_the_steward_learns_their_names() {
+fn accepted_files_that_break_late_are_lost_whole_and_only_the_steward_learns_their_names() {
     let row = format!("P1,{}\n", "x".repeat(2000));
     let late = format!("patient_id,code\n{}P2,x,y,z\n{row}", row.repeat(800));
     let extract = Extract::new(&[
@@ -152,22 +178,24 @@ fn files_that_break_late_are_withheld_whole_and_only_the_steward_learns_their_na
         ("broken.ndjson", b"{\"resourceType\":\"Patient\"}\n{\"resource"),
     ]);
     assert!(extract.error("in/broken.csv", &own_plan("")).contains("row 802"));
-    let released = extract.release("in", &own_plan(""));
+    let lost = ["broken.csv", "broken.csv.gz", "broken.ndjson"];
+    let released = extract.release_without(&lost, &own_plan(""));
     assert_eq!((names(&released), released.skipped.len()), (vec!["a.csv"], 3));
-    assert!(note(&released, "broken.csv").starts_with("withheld: row 802"));
+    assert!(note(&released, "broken.csv").starts_with("lost, as Lin accepted: row 802"));
     let report = fs::read_to_string(extract.path("out/report.json")).unwrap();
-    assert!(report.contains("3 other input files were withheld") && !report.contains("broken"));
+    assert!(report.contains("3 input files were unreadable") && !report.contains("broken"));
 }
 
 #[test]
-fn nothing_is_withheld_if_the_plan_is_strict_or_drops_patients() {
+fn no_loss_can_be_accepted_if_the_plan_drops_patients() {
     let extract = Extract::new(&[("a.csv", VISITS), ("b.csv", b"patient_id,consent\nP1001,\"no")]);
     let mut strict = own_plan("");
     strict.head.invalid = Invalid::Fail;
     let rule = "[[rule]]\nmatch = { column = 'consent' }\naction.drop-row.values = ['no']";
-    for plan in [strict, own_plan(rule)] {
-        assert!(extract.error("in", &plan).contains("b.csv: row 2"));
-    }
+    let dropping = own_plan(rule);
+    let refusal = extract.run("in", &dropping, &extract.accepting(&["b.csv"], &dropping)).err();
+    assert!(refusal.unwrap().to_string().contains("b.csv may mark patients whom the plan drops"));
+    assert_eq!(names(&extract.release_without(&["b.csv"], &strict)), ["a.csv"]);
 }
 
 #[test]
@@ -177,7 +205,7 @@ fn a_single_row_is_released_only_if_it_names_columns() {
         ("b.csv", b"Okonkwo,surgery,hospital\n"),
         ("c.csv", b"she came back for surgery on her knee,hospital\n"),
     ]);
-    assert_eq!(extract.release("in", &own_plan("")).skipped, ["b.csv", "c.csv"]);
+    assert_eq!(extract.release_without(&["b.csv", "c.csv"], &own_plan("")).losses.len(), 2);
     assert_eq!(extract.text("out/a.csv"), "note_id,person_id,snippet,offset\n");
 }
 
@@ -187,7 +215,7 @@ fn field_codes_are_a_header_and_diagnoses_are_not() {
         ("a.csv", b"A48,A14,B20,C03C\n610022,71,4,I10.x00\n610023,58,9,E11.900\n"),
         ("b.csv", b"P01,I10,E11,J18\nP02,I21.0,E10.9,K35\n"),
     ]);
-    assert_eq!(names(&extract.release("in", &own_plan(""))), ["a.csv"]);
+    assert_eq!(names(&extract.release_without(&["b.csv"], &own_plan(""))), ["a.csv"]);
 }
 
 #[test]
@@ -229,11 +257,12 @@ fn a_declared_format_overrules_recognition() {
 fn an_archive_is_released_like_its_folder() {
     let inner = zip(&[("a.csv", VISITS)]);
     let files = [("labs/visits.csv", VISITS), ("adt.hl7", MESSAGE)];
-    let archive = Extract::new(&[("all.zip", &zip(&[files[0], files[1], ("inner.zip", &inner)]))]);
+    let nested = Extract::new(&[("all.zip", &zip(&[files[0], ("inner.zip", &inner)]))]);
+    assert!(nested.error("in/all.zip", &built_in()).contains("inner.zip: unsupported compression"));
+    let archive = Extract::new(&[("all.zip", &zip(&files))]);
     let released = archive.release("in/all.zip", &built_in());
     let expected = Extract::new(&files).release("in", &built_in());
     assert_eq!(released.receipt.output_root, expected.receipt.output_root);
-    assert_eq!(released.skipped, ["inner.zip"]);
     let released =
         Extract::new(&[("labs.zip", &inner), ("...zip", &inner)]).release("in", &built_in());
     assert_eq!(names(&released), ["...zip/a.csv", "labs/a.csv"]);
@@ -266,7 +295,7 @@ fn no_file_of_a_table_with_a_log_is_released() {
             assert!(extract.error(input, &own_plan("")).contains("deleted rows"));
         }
         assert!(Discovery::new(&[extract.path("in")]).is_err());
-        let released = extract.release("in", &own_plan(""));
+        let released = extract.release_without(&["labs"], &own_plan(""));
         assert_eq!(names(&released), ["a.csv"]);
         assert!(note(&released, "labs").contains("deleted rows"));
     }

@@ -133,7 +133,7 @@ fn release_together(plan: &str, files: &[(&str, &str)]) -> (String, String) {
     files.iter().for_each(|(name, text)| std::fs::write(raw.join(name), text).unwrap());
     let plan = Plan::from_toml(builtin::text(plan).unwrap()).unwrap();
     let (cancelled, inputs) = (AtomicBool::new(false), [raw]);
-    let released = runs::release(&plan, "notes", [0; 32], &inputs, &out, &runs::job(&cancelled));
+    let released = runs::release_answered(&plan, &inputs, &out, &runs::job(&cancelled));
     runs::prove(&inputs, &out, &runs::job(&cancelled));
     let warnings = released.report.files.iter().flat_map(|file| &file.warnings);
     let warnings = warnings.filter(|it| it.code == "cleaned-texts").map(|it| &*it.words.en);

@@ -505,7 +505,9 @@ fn a_column_of_notes_has_shifted_dates_and_is_cleaned_with_records_that_exceed_t
             &format!("{id},{visit},{start},患者于{start}入院。邢轧的同事来过。2025-01-06打印\n");
     }
     let inputs = hospital.write("a", &[("patients.csv", people), ("visits.csv", stays)]);
-    let run = Run::new(plan(PLAN), hospital.options()).unwrap();
+    let mut options = hospital.options();
+    options.schema = Some(runs::answering_open(&plan(PLAN), &inputs));
+    let run = Run::new(plan(PLAN), options).unwrap();
     let job = Job { memory: 256 << 10, ..runs::job(&stop) };
     deidentify(&run.request(&inputs, Language::En).unwrap(), &hospital.path("a"), false, &job)
         .unwrap();

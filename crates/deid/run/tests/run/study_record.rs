@@ -300,7 +300,10 @@ fn a_duration_that_is_new_in_a_later_release_is_emptied() {
         assert!(is_emptied(&hospital, "second", 2), "{later:?}");
         assert!(later.len() == 1 || !is_emptied(&hospital, "second", 4), "{later:?}");
         hospital.forget();
-        hospital.release("alone", &follow_up(later, 2));
+        let (files, mut options) = (follow_up(later, 2), hospital.options());
+        let inputs = hospital.write("alone", &files);
+        options.schema = Some(runs::answering_open(&hospital.1(), &inputs));
+        hospital.try_release("alone", &files, hospital.1(), options).unwrap();
         assert!(!is_emptied(&hospital, "alone", 2), "{later:?}");
     }
 }
@@ -536,7 +539,7 @@ fn failed_runs_and_trials_record_nothing() {
     let (inputs, cancelled) = (hospital.write("a", &[labs()]), AtomicBool::new(false));
     let run = Run::new(plan(PLAN), hospital.options()).unwrap();
     let (request, job) = (run.request(&inputs, Language::En).unwrap(), runs::job(&cancelled));
-    let refuse = &mut |_: &_, _: &_| Err(Message::verbatim("no"));
+    let refuse = &mut |_: &_, _: &mut _| Err(Message::verbatim("no"));
     assert!(deidentify_and_approve(&request, &hospital.path("a"), false, &job, refuse).is_err());
     assert!(!hospital.path("key.studies").exists());
 

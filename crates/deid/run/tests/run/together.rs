@@ -24,6 +24,14 @@ const PLAN: &str = r#"
     action = { generalize = { top = 90 } }
 
     [[rule]]
+    match = { column = "visit_id" }
+    action = "keep"
+
+    [[rule]]
+    match = { column = "patient_id" }
+    action = "keep"
+
+    [[rule]]
     match = { column = "*" }
     action = "keep"
 "#;

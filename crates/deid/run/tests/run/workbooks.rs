@@ -107,7 +107,6 @@ fn a_sheet_is_released_as_its_csv_would_be() {
             ("Visits", &|sheet| {
                 sheet.merge_range(1, 2, 1, 5, "Visits of the ward", &Format::new()).unwrap();
                 visits(sheet, 3, 2);
-                sheet.set_column_hidden(4).unwrap();
             }),
             ("Codes", &|sheet| {
                 sheet.write_row(0, 0, ["code", "meaning"]).unwrap().set_hidden(true);
@@ -119,9 +118,7 @@ fn a_sheet_is_released_as_its_csv_would_be() {
     // A cell of a workbook is typed as text, so only CSV needs the guard against formulas.
     assert_eq!(home.text("of-book/visits.xlsx"), home.text("of-csv/visits.csv").replace("'=", "="));
     let report = released.report.to_json_text();
-    for named in ["read like the others: E", "not read: Codes"] {
-        assert!(report.contains(named), "{report}");
-    }
+    assert!(report.contains("not read: Codes"), "{report}");
 }
 
 #[test]

@@ -14,7 +14,8 @@
 //!   reading of an identifying kind beats it.
 //!
 //! A close result becomes a [`Doubt`](crate::Doubt), and so does one that little supports.
-//! Only a doubt with one of the `signs` demands an answer on the confirmation sheet.
+//! Only a doubt with one of the `signs` demands an answer on the confirmation sheet, and so does
+//! a column that lacks the evidence for `keeping` it.
 
 mod assess;
 mod births;
@@ -23,9 +24,12 @@ mod date_marks;
 mod day_counters;
 mod derived;
 mod dictionaries;
+mod distribution;
 mod families;
+mod keeping;
 mod name_parts;
 mod neighbours;
+mod ownership;
 mod partial_values;
 mod patients;
 mod precautions;
@@ -47,8 +51,10 @@ use medveil_identifiers::kind::Kind;
 
 pub(crate) use self::date_marks::propose as propose_date_marks;
 pub(crate) use self::dictionaries::apply_dictionaries;
+pub(crate) use self::distribution::Distribution;
 pub(crate) use self::name_parts::adopt_shared_names;
 use self::neighbours::Neighbours;
+pub(crate) use self::ownership::RowCodes;
 pub(crate) use self::signs::note_signs;
 pub(crate) use self::sites::names_site;
 pub(crate) use self::stays::propose as propose_stay;

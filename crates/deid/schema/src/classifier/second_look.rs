@@ -48,7 +48,7 @@ fn refutation(column: &Candidate<'_>, verdict: &Verdict) -> Option<(Meaning, Clu
             Some(((ValueType::Date, Some(kind)), Clue::Form))
         }
         _ if is_record_number(kind) => {
-            counts_within_patients(column).then_some(((ValueType::Code, None), Clue::Unrecognised))
+            is_count(column).then_some(((ValueType::Code, None), Clue::Unrecognised))
         }
         _ if kind.is_some() && kind == column.named => None,
         Some(Kind::Sex) if !verdict.grounds.clues.contains(&Clue::Header) && !has_sexes(column) => {
@@ -97,16 +97,24 @@ fn has_serial_numbers(column: &Candidate<'_>) -> bool {
     column.distinct() >= 10 && column.profile.percent(is_serial) >= 90
 }
 
-/// Whether a "record number" says that this is a patient's first or second record.
-fn counts_within_patients(column: &Candidate<'_>) -> bool {
+/// Whether a "number" counts something: a patient's first or second record, or their contacts.
+fn is_count(column: &Candidate<'_>) -> bool {
     let Candidate { profile, header, .. } = *column;
-    let ones = profile.cells.iter().filter(|cell| text::number(cell) == Some(1.0));
+    let numbers = || profile.cells.iter().filter_map(|cell| text::number(cell));
+    let rows_with = |test: fn(&f64) -> bool| numbers().filter(test).count();
+
+    let numbers_records =
+        column.within(1.0, 20.0) == 100 && rows_with(|it| *it == 1.0) * 2 > profile.cells.len();
+    // Nobody is numbered 0, and few would share the lowest numbers.
+    let counts_from_zero = column.numbers() >= 90
+        && rows_with(|it| *it == 0.0) >= 2
+        && rows_with(|it| (1.0..10.0).contains(it)) * 8 >= numbers().count()
+        && rows_with(|it| *it < 100.0) * 10 >= numbers().count() * 9;
     header.is_number()
         && !header.is_key()
         && !header.names_provider()
         && profile.cells.len() >= 50
-        && column.within(1.0, 20.0) == 100
-        && ones.count() * 2 > profile.cells.len()
+        && (numbers_records || counts_from_zero)
 }
 
 /// The demographic that the header names, unless the values are plainly measurements or answers.

@@ -2,6 +2,7 @@
 //!
 //! Most unknown words are drugs, and most numbers below 100 are no ages. Questions about all of
 //! them teach a steward to answer without reading. So the lack of a known meaning is no sign.
+//! What a kept column must show instead is in [`keeping`](super::keeping).
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,7 @@ use super::precautions::is_clinical;
 use super::readers::Candidate;
 use super::weigh::is_identifying;
 use super::words::{lists, words};
-use crate::draft::{Draft, Field};
+use crate::draft::{Draft, Field, Origin};
 use crate::evidence::{Assessment, Clue};
 use crate::model::ValueType;
 use crate::text;
@@ -49,7 +50,12 @@ pub(crate) fn note_signs(tables: &[Draft], assessments: &mut [Assessment]) {
                     is_first: at == 0,
                     is_reference: draft.table.reference,
                 };
-                suspect.sign(assessment, &found)
+                let is_tested = field.origin != Origin::Standard
+                    && !column.reviewed
+                    && !draft.table.reference
+                    && column.value_type != ValueType::Public;
+                let objection = || is_tested.then(|| super::keeping::objection(draft, at))?;
+                suspect.sign(assessment, &found).or_else(objection)
             };
         }
     }
@@ -87,7 +93,7 @@ impl Suspect<'_> {
         let is_unknown = is_text || matches!(column.kind, None | Some(Kind::Measure));
         self.for_runner_up(assessment, found).or_else(|| match is_unknown {
             true if is_clinical(self.values.header) => None,
-            true if self.has_serial_numbers() => Some(Clue::Serial),
+            true if self.has_serial_numbers() && !self.values.names_measure() => Some(Clue::Serial),
             true => self.has_proper_names().then_some(Clue::ProperNames),
             false => None,
         })

@@ -1,3 +1,5 @@
+mod keeping;
+
 use std::collections::BTreeMap;
 
 use medveil_detect::{Options, TableScanner};

@@ -18,6 +18,7 @@ macro_rules! word_lists {
 }
 
 word_lists! {
+    measure measure_endings measure_units occasion calendar_values
     quantity duration not_a_date moment year years
     age age_compounds age_lookalikes gestation unit age_unit days weeks months
     day_of_year calendar day week month quarter dated_event not_a_part late_date housekeeping

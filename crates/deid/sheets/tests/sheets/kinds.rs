@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{Cursor, Read, Write};
 
-use medveil_sheets::{SheetError, Workbook};
+use medveil_sheets::{Area, SheetError, SpooledTable, Workbook};
 use proptest::prelude::*;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
@@ -135,6 +135,82 @@ fn cells_without_references_keep_their_columns_in_a_long_sheet() {
     sheet.1 = format!("<worksheet><sheetData>{rows}</sheetData></worksheet>").into_bytes();
     let text = &read(&packed(&parts)).unwrap()[0];
     assert_eq!(text.lines().filter(|line| line.len() == 401).count(), 5000);
+}
+
+/// The first sheet, or an area of it.
+fn first_table(book: &[u8], area: Option<&Area>) -> Result<SpooledTable, SheetError> {
+    let content = medveil_scratch::Spooled::in_memory(book);
+    let mut book = Workbook::open_content(&|| Ok(content.open()))?;
+    Ok(book.table_in(&book.sheets()[0].clone(), area)?.unwrap())
+}
+
+/// The hidden rows, from 0, and the letters of the hidden columns.
+fn hidden(book: &[u8]) -> (Vec<u32>, String) {
+    let table = first_table(book, None).unwrap();
+    let letters = table.hidden_columns.into_iter().map(|(_, letters)| letters);
+    (table.hidden_rows.into_iter().flatten().collect(), letters.collect())
+}
+
+fn excel_with(sheet: &str) -> Vec<u8> {
+    let mut parts = excel();
+    parts.iter_mut().find(|(name, _)| name.ends_with("sheet1.xml")).unwrap().1 =
+        format!("<worksheet>{sheet}</worksheet>").into();
+    packed(&parts)
+}
+
+#[test]
+fn excel_hides_by_a_flag_or_by_no_size() {
+    let cells = "<c><v>1</v></c>".repeat(3);
+    let rows = ["", "hidden='1'", "hidden='0'", "ht='0'", "ht='10'", "r='8' hidden='true'"];
+    let rows = rows.map(|attributes| format!("<row {attributes}>{cells}</row>")).concat();
+    let columns = "<col min='2' max='2' width='0'/><col min='3' max='9' hidden='1'/>";
+    // The comment forces the complete reader.
+    for before in ["", "<!-- -->"] {
+        let sheet = format!("<cols>{columns}</cols><sheetData>{before}{rows}</sheetData>");
+        assert_eq!(hidden(&excel_with(&sheet)), (vec![1, 3, 7], "BC".into()));
+    }
+}
+
+#[test]
+fn open_document_hides_by_visibility() {
+    let mut parts = open_document();
+    let content = String::from_utf8(parts[2].1.clone()).unwrap();
+    let columns = "<table:table-column table:number-columns-repeated='2'/>\
+                   <table:table-column table:visibility='collapse'/>";
+    let row = "<table:table-row>";
+    let mut content = content.replacen(row, &format!("{columns}{row}"), 1);
+    let last = content.rfind(row).unwrap();
+    content.insert_str(last + row.len() - 1, " table:visibility='filter'");
+    parts[2].1 = content.into();
+    assert_eq!(hidden(&packed(&parts)), (vec![4], "C".into()));
+}
+
+#[test]
+fn old_excel_hides_by_a_flag_of_the_row() {
+    assert_eq!(hidden(XLS), (vec![], String::new()));
+    let mut book = XLS.to_vec();
+    let third_row = [0x08, 0x02, 16, 0, 2, 0];
+    let at = book.windows(third_row.len()).position(|bytes| bytes == third_row).unwrap();
+    book[at + 4 + 12] |= 0x20;
+    assert_eq!(hidden(&book).0, [2]);
+}
+
+#[test]
+fn an_area_leaves_out_the_table_beside_it() {
+    let row = |at| {
+        let cells =
+            ["A", "B", "D", "E"].map(|column| format!("<c r='{column}{at}'><v>{at}</v></c>"));
+        format!("<row r='{at}'>{}</row>", cells.concat())
+    };
+    let book =
+        excel_with(&format!("<sheetData>{}</sheetData>", String::from_iter((1..4).map(row))));
+    assert!(first_table(&book, None).unwrap_err().to_string().contains("--layout"));
+
+    let right = first_table(&book, Some(&Area { rows: 1..u32::MAX, columns: 3..5 })).unwrap();
+    assert_eq!(std::io::read_to_string(right.text.open()).unwrap(), "\n2,2\n3,3\n");
+    assert_eq!(right.outside, 8);
+    let both = first_table(&book, Some(&Area { rows: 0..u32::MAX, columns: 0..5 })).unwrap();
+    assert_eq!(both.blank_columns, [2]);
 }
 
 #[test]

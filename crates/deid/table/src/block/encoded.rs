@@ -46,6 +46,8 @@ pub(crate) struct ColumnBlock {
     pub(crate) leaves: Arc<[Hash]>,
     /// `None` unless the block is stored for later passes.
     pub(crate) cache: Option<Arc<ActionCache>>,
+    /// In a block of variables, the rows that rules drop by the file's own cells.
+    pub(crate) unselected: Vec<usize>,
 }
 
 /// Where a block stands in its file.
@@ -94,7 +96,7 @@ impl ColumnBlock {
     ) -> ColumnBlock {
         let mut encoder = ColumnEncoder::default();
         let columns = (0..width).map(|column| rows.encode(column, &mut encoder)).collect();
-        ColumnBlock { columns, origin, leaves: leaves.into(), cache: None }
+        ColumnBlock { columns, origin, leaves: leaves.into(), cache: None, unselected: Vec::new() }
     }
 
     /// The number of records.

@@ -133,7 +133,8 @@ impl StoredTable {
                 (read_columns(&self.store.get(columns)?)?, leaves)
             }
         };
-        Ok(ColumnBlock { columns, origin: block.origin.clone(), leaves, cache: Some(cache) })
+        let origin = block.origin.clone();
+        Ok(ColumnBlock { columns, origin, leaves, cache: Some(cache), unselected: Vec::new() })
     }
 
     /// The stored form of a block that has just been read again, to be written.

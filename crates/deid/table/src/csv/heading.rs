@@ -15,6 +15,7 @@ use medveil_deid_core::detect::Strength;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::kind::Kind;
 
+use super::coded_header::is_coded_header;
 use super::column_names::{is_code_header, is_field_code};
 use super::sums::TotalsDetector;
 use super::unquoted::without_line_end;
@@ -68,7 +69,7 @@ pub(super) fn find(
         let row = &rows[first];
         let (names, start) = (numbered(row.cells.len()), row.place.start);
         return Ok(Some(TableHeading {
-            sums: TotalsDetector::of(&names, &text[start..], dialect, whole),
+            sums: totals(&names, &text[start..], dialect, whole),
             names,
             start,
             rows: first as u64,
@@ -78,8 +79,12 @@ pub(super) fn find(
     }
     let at = if said.is_some() { first } else { first + above(&rows[first..])? };
     let heading = named(text, &rows, at, dialect)?;
-    let sums = TotalsDetector::of(&heading.names, &text[heading.start..], dialect, whole);
+    let sums = totals(&heading.names, &text[heading.start..], dialect, whole);
     Ok(Some(TableHeading { sums, ..heading }))
+}
+
+fn totals(names: &[String], body: &[u8], dialect: &Dialect, whole: bool) -> Option<TotalsDetector> {
+    if dialect.around.keeps_totals { None } else { TotalsDetector::of(names, body, dialect, whole) }
 }
 
 fn numbered(columns: usize) -> Vec<String> {
@@ -105,11 +110,16 @@ fn above(rows: &[Row]) -> Result<usize, TableError> {
     let names = |at: &usize| {
         let row = &rows[*at];
         let narrow = rows[..*at].iter().all(|title| title.filled() * 2 <= row.filled());
-        let gap =
-            row.cells.iter().skip(1).take(row.width().saturating_sub(1)).any(String::is_empty);
-        narrow && !gap && names_columns(row, &rows[at + 1..])
+        let below = &rows[at + 1..];
+        let gap = (1..row.width()).any(|column| is_unnamed(row, below, column));
+        narrow && !gap && names_columns(row, below)
     };
     (1..rows.len().min(ABOVE)).find(names).ok_or_else(|| TableError::new(Trouble::NoHeading))
+}
+
+/// Whether a column has values, but no name in this row.
+fn is_unnamed(row: &Row, below: &[Row], column: usize) -> bool {
+    row.cell(column).is_empty() && below.iter().any(|row| !row.cell(column).is_empty())
 }
 
 /// Names the columns by the row `at`, or by that row and the one below it.
@@ -120,16 +130,18 @@ fn named(
     dialect: &Dialect,
 ) -> Result<TableHeading, TableError> {
     let (row, mut body) = (&rows[at], &rows[at + 1..]);
-    if is_record(row, body) {
+    let stated = dialect.around.header_rows;
+    if stated.is_none() && is_record(row, body) {
         return Err(TableError::at_row(at as u64 + 1, Trouble::NoHeader));
     }
     let mut names = row.cells.clone();
     let mut around = Around { above: at as u32, ..dialect.around };
-    let gap =
-        |c: &usize| row.cell(*c).is_empty() && body.iter().any(|row| !row.cell(*c).is_empty());
-    let gaps: Vec<usize> = (0..row.cells.len()).filter(gap).collect();
-    if let [second, below @ ..] = body {
-        if gaps.iter().any(|c| !second.cell(*c).is_empty()) && names_columns(second, below) {
+    let gaps: Vec<usize> = (0..row.cells.len()).filter(|c| is_unnamed(row, body, *c)).collect();
+    if let [second, below @ ..] = body
+        && stated != Some(1)
+    {
+        let fills_gap = gaps.iter().any(|c| !second.cell(*c).is_empty());
+        if stated.is_some() || fills_gap && names_columns(second, below) {
             names = merged(row, second);
             (around.headers, body) = (1, below);
         } else if names_again(row, second, below) {
@@ -248,7 +260,7 @@ fn is_index(body: &[Row], columns: usize) -> bool {
 /// headers, or a cell must stand above numbers. No cell may resemble the values below it.
 fn names_columns(row: &Row, below: &[Row]) -> bool {
     let below = filled_rows(below);
-    if !below.is_empty() && has_field_codes(row, &below) {
+    if !below.is_empty() && has_field_codes(row, &below) || is_coded_header(row, &below) {
         return true;
     }
     let columns = || (0..row.cells.len()).filter(|c| !row.cell(*c).is_empty());
@@ -314,9 +326,10 @@ fn is_record(row: &Row, below: &[Row]) -> bool {
     }
     let values = names().filter(|name| is_value(name)).count();
     let shared = (0..row.cells.len()).filter(|c| is_alike(row.cell(*c), &below, *c)).count();
-    names().any(|name| is_identifier(name))
+    let resembles_record = names().any(|name| is_identifier(name))
         || values > 0 && values * 2 >= names().count()
-        || shared * 2 > names().count()
+        || shared * 2 > names().count();
+    resembles_record && !is_coded_header(row, &below)
 }
 
 /// Whether a row names its columns by field codes. Diagnoses look the same, but in a record they
@@ -348,7 +361,7 @@ pub(super) fn is_value(cell: &str) -> bool {
 }
 
 /// Whether a cell resembles the cells below it: it equals one of them, or has their kind or form.
-fn is_alike(cell: &str, below: &[&Row], column: usize) -> bool {
+pub(super) fn is_alike(cell: &str, below: &[&Row], column: usize) -> bool {
     let values = || below.iter().map(|row| row.cell(column)).filter(|cell| !cell.is_empty());
     if cell.is_empty() || values().next().is_none() {
         return false;
@@ -378,7 +391,7 @@ fn is_alike(cell: &str, below: &[&Row], column: usize) -> bool {
 }
 
 /// The form of a text: `P0012` and `P0734` have the same.
-fn form(text: &str) -> impl Iterator<Item = char> {
+pub(super) fn form(text: &str) -> impl Iterator<Item = char> {
     text.chars().map(|c| match c {
         '0'..='9' => '0',
         c if c.is_ascii_uppercase() => 'A',
@@ -393,7 +406,7 @@ fn is_number(text: &str) -> bool {
 }
 
 /// Whether the text is or holds an identifier, and so can't be the name of a column.
-fn is_identifier(name: &str) -> bool {
+pub(super) fn is_identifier(name: &str) -> bool {
     use Kind::{Email, IpAddress, LicencePlate, MacAddress, Phone, Url};
     if detect::hidden_identifier(name).is_some() {
         return true;

@@ -14,10 +14,12 @@
 //! | `open`, `cached` | opens a file; keeps its beginning between passes |
 //! | `heading`, `sieve`, `sums` | finds the records among titles, blank rows and totals |
 //! | `column_names`, `unquoted` | headers of codes or without rows; exports that never quote |
+//! | `coded_header` | headers that name genes, tests or diagnoses by their codes |
 //! | `records` | writes released records |
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
 
 pub(super) mod cached;
+mod coded_header;
 mod column_names;
 pub(super) mod format;
 mod formulas;
@@ -66,6 +68,8 @@ mod tests {
             rounded: 0,
             dates: Order::Undeclared,
             returns: false,
+            header_rows: None,
+            keeps_totals: false,
         },
     };
 

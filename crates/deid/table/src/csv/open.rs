@@ -410,6 +410,43 @@ mod tests {
     }
 
     #[test]
+    fn a_stated_header_is_believed_and_described() {
+        let text = "2021,2022,2023\n2021,7,9\n4,2022,6\n";
+        assert!(refused(text).contains("--header"));
+        let said = Hints { header_rows: Some(1), ..Hints::default() };
+        let table = read(text.as_bytes(), said).unwrap();
+        assert_eq!((table.0.join(" ").as_str(), table.1.len()), ("2021 2022 2023", 2));
+
+        let described = Dialect::of_source(&table.2).unwrap();
+        assert_eq!(read(text.as_bytes(), described.hints()).unwrap(), table);
+        assert_eq!(read(text.as_bytes(), described.released().hints()).unwrap(), table);
+    }
+
+    #[test]
+    fn the_stated_rows_of_a_header_overrule_the_search_for_a_second() {
+        let rows = |count| Hints { header_rows: Some(count), ..Hints::default() };
+        let units = "姓名,性别,年龄\n,,岁\n甲某,男,69\n乙某,女,86\n";
+        assert_eq!(read(units.as_bytes(), rows(1)).unwrap().1.len(), 3);
+        let (names, records, _) = read(b"a,b\nx,y\nu,v\n", rows(2)).unwrap();
+        assert_eq!((names.join("").as_str(), records.len()), ("xy", 1));
+    }
+
+    #[test]
+    fn totals_are_records_if_a_person_says_so() {
+        let text = format!("{CLEAN}合计,3,193\n");
+        let said = Hints { keeps_totals: true, ..Hints::default() };
+        assert_eq!(table(&text).1.len(), 3);
+        assert_eq!(read(text.as_bytes(), said).unwrap().1.len(), 4);
+    }
+
+    #[test]
+    fn a_header_with_blank_columns_is_found_below_a_title() {
+        let text = "Report,,,,\nname,sex,,,age\nAnna Wolf,F,,,31\nJohn Lang,M,,,45\n";
+        let (names, records, _) = table(text);
+        assert_eq!((names[4].as_str(), records.len()), ("age", 2));
+    }
+
+    #[test]
     fn every_encoding_comes_out_as_the_same_table() {
         let wide = |text: &str, little: bool| -> Vec<u8> {
             let units = [0xfeff].into_iter().chain(text.encode_utf16());

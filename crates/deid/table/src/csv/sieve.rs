@@ -65,7 +65,8 @@ impl RowFilter {
         if !self.trim && !last && !self.has_suspects(&block.bytes) {
             return block;
         }
-        let end = if last { self.footer(&block.bytes) } else { block.bytes.len() };
+        let has_footer = last && !self.dialect.around.keeps_totals;
+        let end = if has_footer { self.footer(&block.bytes) } else { block.bytes.len() };
         let (mut at, mut kept, mut record, mut fields) = (0, 0, 0, Vec::new());
         while at < end {
             let next = at + split(&block.bytes[at..end], self.dialect.delimiter, &mut fields);

@@ -30,7 +30,7 @@ use medveil_deid_core::detect::{ColumnFinding, revise};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::{Match, Plan};
+use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{LazyRecords, Study};
 use medveil_schema::screen::units_per_year;
 use medveil_schema::{Column, Table, ValueType};
@@ -180,20 +180,11 @@ impl TableModel {
         column.key.is_some() && !linked.flat_map(|table| &table.columns).any(numbers_records)
     }
 
-    /// The rule for a column, given the first that matches it.
-    pub(super) fn rule(&self, plan: &Plan, at: usize, matched: Option<usize>) -> Option<usize> {
+    /// The rule for a column.
+    pub(super) fn rule(&self, plan: &Plan, at: usize) -> Option<usize> {
         let column = &self.table.columns[at];
-        let Some(rule) = matched.map(|rule| &plan.rules[rule]) else {
-            return plan.content_rule(&column.name).filter(|_| column.kind.is_none());
-        };
-        // Tables may join by an identity number. Removing it would tear them apart.
-        let breaks_join = column.key.is_some()
-            && column.kind.is_some_and(|kind| kind.namespace() != Kind::UniqueId.namespace())
-            && matches!(rule.matcher, Match::Kind(_))
-            && rule.action.method().change == Change::Removed;
-        let is_token = |rule: &usize| plan.rules[*rule].action.method().change.is_token();
-        let pseudonyms = || plan.rule_for_column("", Some(Kind::UniqueId)).filter(is_token);
-        breaks_join.then(pseudonyms).flatten().or(matched)
+        let as_content = || plan.content_rule(&column.name).filter(|_| column.kind.is_none());
+        plan.rule_for_entry(&self.table, column).or_else(as_content)
     }
 
     /// The fate of a column that the schema removes. It keeps its header, so that the table loads.

@@ -31,7 +31,7 @@ use arrow_array::{
 };
 use arrow_cast::cast;
 use arrow_schema::{ArrowError, DataType, TimeUnit};
-use chrono::{DateTime, FixedOffset, NaiveDateTime};
+use chrono::{DateTime, FixedOffset, NaiveDateTime, Offset as _, TimeZone as _};
 
 /// Whether the values of a type have a text that can be written back.
 pub(super) fn is_readable(of: &DataType) -> bool {
@@ -103,10 +103,15 @@ pub(super) fn is_text(of: &DataType) -> bool {
 /// The first row whose text does not fit the type.
 pub(super) fn write(texts: &StringArray, to: &DataType) -> Result<ArrayRef, usize> {
     let first = || (0..texts.len()).find(|row| texts.is_valid(*row)).unwrap_or(0);
-    let array: ArrayRef = Arc::new(texts.clone());
     if is_text(to) {
-        return cast(&array, to).map_err(|_| first());
+        return cast(texts, to).map_err(|_| first());
     }
+    let in_zone = match to {
+        DataType::Timestamp(_, Some(zone)) => Some(with_offset(texts, &offset_of(zone))),
+        _ => None,
+    };
+    let texts = in_zone.as_ref().unwrap_or(texts);
+    let array: ArrayRef = Arc::new(texts.clone());
     // Casts return null for text that they cannot read. Their error messages are not used, because
     // they quote the value.
     let array = match to {
@@ -126,6 +131,21 @@ pub(super) fn write(texts: &StringArray, to: &DataType) -> Result<ArrayRef, usiz
         None => Ok(array),
         Some(row) => Err(row),
     }
+}
+
+/// Gives clock times the fixed offset of their column, in place of the one that a shift wrote.
+fn with_offset(texts: &StringArray, offset: &str) -> StringArray {
+    let seconds = offset.parse::<Tz>().map_or(0, |zone| {
+        zone.offset_from_utc_datetime(&DateTime::UNIX_EPOCH.naive_utc()).fix().local_minus_utc()
+    });
+    let Some(own) = FixedOffset::east_opt(seconds).filter(|_| seconds != 0) else {
+        return texts.clone();
+    };
+    let rewrite = |text: &str| match text.strip_suffix('Z').or(text.strip_suffix("+08:00")) {
+        Some(clock) => format!("{clock}{own}"),
+        None => text.to_owned(),
+    };
+    texts.iter().map(|text| text.map(rewrite)).collect()
 }
 
 /// The name of a type in messages and receipts.

@@ -487,6 +487,8 @@ fn nothing_of_a_dropped_record_is_in_the_output() {
     let rules = [
         rule("code", r#"{ drop-row = { values = ["HIV"] } }"#),
         rule("age", r#"{ drop-row = { values = ["31"] } }"#),
+        rule("code", "\"keep\""),
+        rule("age", "\"keep\""),
         rule("note", "\"keep\""),
     ];
     let plain = WriterProperties::builder().set_compression(Compression::UNCOMPRESSED).build();

@@ -8,6 +8,7 @@ use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::study::day_of_run;
 use medveil_run::Settled;
 use medveil_schema::Identifiers;
+use medveil_scratch::Storage;
 
 use crate::layout::{Layout, SchemaFile};
 use crate::models::Facts;
@@ -106,7 +107,7 @@ fn run(
     let header = opened.file.header.as_ref().map(|header| header.record.as_slice());
     let records: Vec<&[u8]> =
         chosen.iter().filter_map(|record| opened.records.get(record).copied()).collect();
-    write_opened(opened.layout, header, &records, &path)
+    write_opened(opened.layout, header, &records, &path, &Storage::Temporary)
         .map_err(|fault| Reason::Source { fault })?;
     let settled = Settled {
         format: Some(opened.layout.format()),

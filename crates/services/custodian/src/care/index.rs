@@ -20,12 +20,13 @@ use medveil_clinical_record::json;
 use medveil_clinical_record::resources::{SHARED_TYPES, own_name, relative_name};
 use medveil_ledger::{Digest, OrganisationId, Slug};
 use medveil_run::formats::Structure;
+use medveil_scratch::{Content, Storage, unseal};
 use rusqlite::{Connection, OpenFlags, Statement, params};
 use serde_json::Value;
 
 use super::CareError;
 use super::code_lists::CodeLists;
-use crate::files::{make_private, remove};
+use crate::files::{make_private, read_key, remove};
 use crate::layout::SchemaFile;
 use crate::ledger::Reader;
 use crate::preview::read_only;
@@ -52,7 +53,8 @@ const TABLES: &str = "
     PRAGMA synchronous = OFF;
     CREATE TABLE about (version INTEGER NOT NULL, schema TEXT NOT NULL, copied_ms INTEGER NOT NULL);
     CREATE TABLE header (file INTEGER PRIMARY KEY, bytes BLOB);
-    -- Neighbouring records of one patient. `bytes` is null if they are at `start` of the file.
+    -- Neighbouring records of one patient. `bytes` is sealed, or null if they are at `start` of
+    -- the file.
     CREATE TABLE run (
         patient TEXT NOT NULL, file INTEGER NOT NULL, start INTEGER NOT NULL,
         lengths BLOB NOT NULL, bytes BLOB
@@ -99,14 +101,16 @@ pub fn update_index(
     let (dataset, (version, fingerprint, schema)) =
         dataset.zip(custodian.store.versions(label)?.pop()).ok_or(CareError::Preparing)?;
     let parts = [&fingerprint, &schema, &dataset.patient].map(|part| part.as_bytes());
-    let digest = Digest::of("medveil/care-index/3", &parts);
+    let digest = Digest::of("medveil/care-index/4", &parts);
     let home = folder.join(label.as_str());
     let (partial, index) = (home.join("next.partial"), home.join(format!("{version}-{digest}")));
     if !index.exists() {
         make_private(folder)?;
         remove(&partial)?;
         make_private(&partial)?;
-        build(&custodian.copy(dataset, version), (version, &schema), &dataset.patient, &partial)?;
+        let copy = custodian.copy(dataset, version);
+        let storage = custodian.storage(dataset).map_err(CareError::failed)?;
+        build(&copy, (version, &schema), &dataset.patient, &partial, &storage)?;
         fs::rename(&partial, &index)?;
     }
     for other in fs::read_dir(&home)?.flatten().filter(|entry| entry.path() != index) {
@@ -120,6 +124,7 @@ fn build(
     (version, schema): (u64, &str),
     patient_column: &str,
     out: &Path,
+    storage: &Storage,
 ) -> Result<(), CareError> {
     let dataset = Dataset::read(copy, schema).map_err(CareError::failed)?;
     let patients = RecordPatients::read(&dataset, patient_column).map_err(CareError::failed)?;
@@ -133,13 +138,13 @@ fn build(
     for (file, records) in dataset.files.iter().enumerate() {
         db.execute("INSERT INTO header VALUES (?1, ?2)", params![file as i64, records.header()])?;
         if lists.is_list(file) {
-            add_codes(&mut insert, (file, records), &lists)?;
+            add_codes(&mut insert, (file, records), &lists, storage)?;
             continue;
         }
         let (original, link) = (copy.join(&records.name), out.join(file.to_string()));
         let is_linked = original.is_file() && fs::hard_link(original, &link).is_ok();
         let verbatim = is_linked.then(|| Verbatim::open(&link, records.header())).transpose()?;
-        add_runs(&mut insert, (file, records), &patients, verbatim)?;
+        add_runs(&mut insert, (file, records), &patients, verbatim, storage)?;
     }
     drop(insert);
     db.execute_batch("CREATE INDEX run_patient ON run (patient); COMMIT;")?;
@@ -151,13 +156,16 @@ fn add_codes(
     insert: &mut Statement<'_>,
     (file, records): (usize, &Records),
     lists: &CodeLists<'_>,
+    storage: &Storage,
 ) -> Result<(), CareError> {
     let mut stored = Ok(0);
     let read = records.each(|_, record| {
         let length = (record.len() as u32).to_le_bytes();
         for key in lists.own_keys(file, record) {
             if stored.is_ok() {
-                stored = insert.execute(params![key, file as i64, 0, length, record]);
+                stored = seal(storage, record).and_then(|sealed| {
+                    insert.execute(params![key, file as i64, 0, length, sealed])
+                });
             }
         }
     });
@@ -170,9 +178,11 @@ fn add_runs(
     (file, records): (usize, &Records),
     patients: &RecordPatients,
     mut verbatim: Option<Verbatim>,
+    storage: &Storage,
 ) -> Result<(), CareError> {
     let mut store = |patient: &str, start: Option<u64>, lengths: &[u8], bytes: &[u8]| {
-        let (offset, kept) = (integer(start.unwrap_or(0)), start.is_none().then_some(bytes));
+        let offset = integer(start.unwrap_or(0));
+        let kept = start.is_none().then(|| seal(storage, bytes)).transpose()?;
         insert.execute(params![patient, file as i64, offset, lengths, kept]).map(drop)
     };
     let mut named = patients.runs(file).filter_map(|(_, patient)| patient);
@@ -228,6 +238,10 @@ fn add_runs(
     Ok(stored?)
 }
 
+fn seal(storage: &Storage, records: &[u8]) -> rusqlite::Result<Vec<u8>> {
+    storage.seal(records).map_err(|error| rusqlite::Error::ToSqlConversionFailure(error.into()))
+}
+
 fn names_someone(resource: &Value) -> bool {
     !resource["subject"].is_null() || !resource["patient"].is_null()
 }
@@ -247,14 +261,14 @@ fn shared_keys(record: &[u8]) -> Vec<String> {
 
 /// Follows a file for as long as its records are in it byte for byte.
 struct Verbatim {
-    file: BufReader<File>,
+    file: BufReader<Content>,
     position: u64,
     buffer: Vec<u8>,
 }
 
 impl Verbatim {
     fn open(path: &Path, header: Option<&[u8]>) -> io::Result<Self> {
-        let (mut file, mut start) = (File::open(path)?, [0; 3]);
+        let (mut file, mut start) = (Content::open(path)?, [0; 3]);
         let has_mark = file.read_exact(&mut start).is_ok() && start == *b"\xef\xbb\xbf";
         let position = 3 * u64::from(has_mark) + header.map_or(0, <[u8]>::len) as u64;
         file.seek(SeekFrom::Start(position))?;
@@ -278,6 +292,7 @@ pub(super) fn extract(
     patient: &str,
 ) -> Result<Extract, CareError> {
     let index = newest(&folder.join(dataset.label.as_str())).ok_or(CareError::Preparing)?;
+    read_key(&dataset.key)?;
     match read(&index, &dataset.patient, patient) {
         // The next version's index has just replaced it.
         Err(_) if !index.join(FILE).exists() => Err(CareError::Preparing),
@@ -334,9 +349,9 @@ fn read(index: &Path, patient_column: &str, patient: &str) -> Result<Extract, Ca
 
 fn read_run(index: &Path, run: &rusqlite::Row<'_>) -> Result<Vec<Vec<u8>>, CareError> {
     let mut source: Box<dyn io::Read> = match run.get::<_, Option<Vec<u8>>>(3)? {
-        Some(bytes) => Box::new(io::Cursor::new(bytes)),
+        Some(bytes) => Box::new(io::Cursor::new(unseal(bytes)?)),
         None => {
-            let mut linked = File::open(index.join(number(run, 0)?.to_string()))?;
+            let mut linked = Content::open(index.join(number(run, 0)?.to_string()))?;
             linked.seek(SeekFrom::Start(number(run, 1)?))?;
             Box::new(BufReader::new(linked))
         }

@@ -116,8 +116,7 @@ impl Scope<'_> {
         for file in self.tables().filter(is_selected) {
             let (path, kinds) = (&file.path, file.kinds());
             for name in self.uncovered(file) {
-                let rule = plan.rule_in_table(path, name, kinds.get(name).copied().flatten());
-                if rule.is_some_and(|rule| plan.rules[rule].action.drops_records()) {
+                if plan.drops_rows_by(path, name, kinds.get(name).copied().flatten()) {
                     let fault = format!("{path}: `{name}` filters rows, but is not granted");
                     return Err(Reason::PlanRefused { fault });
                 }

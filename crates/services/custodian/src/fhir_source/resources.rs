@@ -1,11 +1,11 @@
 //! Collects the resources of a server into one file for each type, ordered by id.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
+use std::io::{self, Write as _};
 use std::path::Path;
 
 use medveil_errors::{Message, phrase};
+use medveil_scratch::{SpillStore, Storage, StoredBytes};
 use serde::Deserialize;
 
 use super::address::Address;
@@ -13,14 +13,13 @@ use super::outcome::Outcome;
 use super::references::{self, DRUGS, Reference};
 use crate::error::{JobError, file_fault};
 
-/// The resources so far. They wait in a file without a name, since they may not fit in memory.
+/// The resources so far. They wait in an encrypted store, since they may not fit in memory.
 pub(super) struct Files<'a> {
     address: &'a Address,
     folder: &'a Path,
-    spool: BufWriter<File>,
-    size: u64,
-    /// The start and the length of each resource in the spool, by type and id.
-    places: BTreeMap<String, BTreeMap<String, (u64, u64)>>,
+    store: SpillStore,
+    /// The line of each resource, by type and id.
+    places: BTreeMap<String, BTreeMap<String, StoredBytes>>,
     referenced: BTreeSet<Reference>,
     pub(super) loss: Loss,
 }
@@ -49,14 +48,13 @@ impl<'a> Files<'a> {
         folder: &'a Path,
         types: &[&str],
     ) -> Result<Self, JobError> {
-        let spool = BufWriter::new(tempfile::tempfile_in(folder).map_err(file_fault(folder))?);
+        let store = SpillStore::new(0, folder).map_err(file_fault(folder))?;
         let places =
             types.iter().chain(&DRUGS).map(|name| ((*name).to_owned(), BTreeMap::new())).collect();
         Ok(Files {
             address,
             folder,
-            spool,
-            size: 0,
+            store,
             places,
             referenced: BTreeSet::new(),
             loss: Loss::default(),
@@ -77,10 +75,7 @@ impl<'a> Files<'a> {
             self.loss.unreadable += 1;
             return Ok(());
         };
-        let line = one_line(json);
-        self.spool.write_all(&line).map_err(file_fault(self.folder))?;
-        places.insert(id, (self.size, line.len() as u64));
-        self.size += line.len() as u64;
+        places.insert(id, self.store.put(one_line(json)).map_err(file_fault(self.folder))?);
         self.referenced.extend(references::find(json, &self.address.base));
         Ok(())
     }
@@ -110,22 +105,18 @@ impl<'a> Files<'a> {
 
     /// Writes the files of the types that have resources. Returns the accepted losses.
     pub(super) fn finish(self) -> Result<Vec<Message>, JobError> {
-        let Files { address, folder, spool, size, places, loss, .. } = self;
+        let Files { address, folder, store, places, loss, .. } = self;
         loss.check(address)?;
-        if size == 0 {
+        if places.values().all(BTreeMap::is_empty) {
             return Err(address.invalid("it has no resources of these types").into());
         }
         let write = || -> io::Result<()> {
-            let (mut spool, mut line) = (spool.into_inner()?, Vec::new());
-            for (name, places) in places.iter().filter(|(_, places)| !places.is_empty()) {
-                let mut file = BufWriter::new(File::create(folder.join(format!("{name}.ndjson")))?);
-                for (start, length) in places.values() {
-                    line.resize(*length as usize, 0);
-                    spool.seek(SeekFrom::Start(*start))?;
-                    spool.read_exact(&mut line)?;
-                    file.write_all(&line)?;
+            for (name, lines) in places.iter().filter(|(_, lines)| !lines.is_empty()) {
+                let mut file = Storage::Temporary.create(&folder.join(format!("{name}.ndjson")))?;
+                for line in lines.values() {
+                    file.write_all(&store.get(line)?)?;
                 }
-                file.flush()?;
+                file.finish()?;
             }
             Ok(())
         };

@@ -79,6 +79,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let (granted, schema) = (&part.grant.request.ask.classes, &dataset.schema);
         let scope = Scope { granted, schema, patient: &settings.patient, selection: None };
+        // A job goes on after a restart.
+        let storage = self.storage(settings).map_err(|error| part.source_fault(error))?;
         for (at, records) in dataset.files.iter().enumerate() {
             let runs =
                 patients.runs(at).filter(|(_, id)| id.is_some_and(|id| members.contains(id)));
@@ -93,7 +95,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             {
                 let path = folder.join(&records.name);
                 path.parent().map_or(Ok(()), make_private)?;
-                records.write_part(&rows, &path).map_err(|error| part.source_fault(error))?;
+                let written = records.write_part(&rows, &path, &storage);
+                written.map_err(|error| part.source_fault(error))?;
             }
         }
         // The patients' part of the price is divided by this list.

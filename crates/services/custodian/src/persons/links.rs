@@ -1,12 +1,12 @@
 //! Reads merges and further identifiers from FHIR, HL7 v2 and DICOM, with the linker of `deid`.
 
 use std::collections::BTreeSet;
-use std::fs::File;
 use std::io;
 
 use medveil_deid_core::identity::Linker;
 use medveil_persons::{Issuer, Roster};
 use medveil_run::{Format, Source};
+use medveil_scratch::Content;
 use medveil_table::Job;
 
 use crate::reason::Reason;
@@ -59,7 +59,7 @@ fn add_source(source: &Source, job: &Job<'_>, linker: &mut Linker) -> io::Result
         Format::Hl7 => medveil_hl7::link(source.content()?, None, job, linker),
         Format::Dicom => {
             for image in source.images() {
-                medveil_dicom::link(File::open(&image.path)?, MAX_IMAGE, linker)?;
+                medveil_dicom::link(Content::open(&image.path)?, MAX_IMAGE, linker)?;
             }
         }
         Format::Csv | Format::Parquet | Format::Text => {}

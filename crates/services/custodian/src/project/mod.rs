@@ -46,6 +46,7 @@ pub use withdrawn::deletion_list;
 use self::comparison::{Comparison, Contents, FormerLabels};
 use self::pseudonyms::Pseudonyms;
 use self::withdrawn::History;
+use crate::confirmed_schema::UNCONFIRMED;
 use crate::custodian::Custodian;
 use crate::delivery::Obstacle;
 use crate::error::{JobError, file_fault};
@@ -155,6 +156,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 | Reason::KnownList { .. }
                 | Reason::DatasetUnknown { .. }
         );
+        let is_unrelated = is_unrelated && reason.code() != UNCONFIRMED;
         if is_unrelated || job.version == 1 || progress.held_back.is_some() {
             return Ok(false);
         }

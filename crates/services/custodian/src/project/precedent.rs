@@ -363,6 +363,7 @@ pub(crate) fn implied_precedent(posted: &Release, plan: &Plan) -> Precedent {
 fn receipt_on_ledger(posted: &Release, plan: &Plan) -> Receipt {
     Receipt {
         format: FORMAT.to_owned(),
+        draft: false,
         engine: engine_name(&posted.figures.engine),
         study: String::new(),
         suite: plan.head.suite,

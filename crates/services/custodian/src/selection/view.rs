@@ -8,6 +8,7 @@ use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::plan::Plan;
 use medveil_run::Settled;
+use medveil_scratch::Storage;
 
 use super::evaluate::Input;
 use super::guard::{change, header};
@@ -92,7 +93,7 @@ fn apply_rules(
     std::fs::create_dir_all(path.parent().unwrap_or(&from)).map_err(failed)?;
     let (numbers, records): (Vec<u64>, Vec<&[u8]>) =
         input.rows.iter().map(|(number, (_, record))| (*number, record.as_slice())).unzip();
-    write_opened(layout, input.header, &records, &path).map_err(failed)?;
+    write_opened(layout, input.header, &records, &path, &Storage::Temporary).map_err(failed)?;
     // These rows are only counted, and never leave.
     let mut plan = by_record(purpose.plan).requiring_confirmed(false);
     plan.head.order = None;

@@ -298,7 +298,7 @@ fn a_source_that_was_changed_after_it_was_registered_does_not_pass() {
     let copy = world.home.path().join("custodian/sources").join(LABEL).join("1/visits.csv");
     // Between the selection and the run, an insider edits the copy. But the openings must come from
     // the registered version.
-    let original = std::fs::read_to_string(&copy).unwrap();
+    let original = String::from_utf8(medveil_scratch::read(&copy).unwrap()).unwrap();
     let hook = move |point| {
         if point == Point::Picked {
             std::fs::write(&copy, original.replace(",IV,", ",I,")).unwrap();

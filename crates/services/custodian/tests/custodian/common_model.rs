@@ -179,7 +179,8 @@ fn rows_that_contradict_the_registered_mapping_fail_their_audit() {
     fs::remove_dir_all(home.join("data")).unwrap();
     fs::create_dir(home.join("data")).unwrap();
     for file in fs::read_dir(home.join(copy)).unwrap().flatten() {
-        let text = fs::read_to_string(file.path()).unwrap().replace("= 0.05", "= 0.06");
+        let text = String::from_utf8(medveil_scratch::read(file.path()).unwrap()).unwrap();
+        let text = text.replace("= 0.05", "= 0.06");
         fs::write(home.join("data").join(file.file_name()), text).unwrap();
     }
     let world = world.consenting(1..=15);

@@ -18,6 +18,7 @@ use medveil_ledger::vocabulary::DataClass::{self, *};
 use medveil_run::Request;
 use medveil_run::sheet::{Choice, Sheet};
 use medveil_schema::{Column, Schema};
+use medveil_scratch::Storage;
 use medveil_table::Job;
 use serde_json::json;
 use tempfile::TempDir;
@@ -122,7 +123,7 @@ impl Export {
         fs::write(&rules, medveil_omop::draft(&self.dictionary, Some(&dictionary))).unwrap();
         fs::create_dir(&out).unwrap();
         let mapping = medveil_omop::Mapping::load(rules.to_str().unwrap())?;
-        medveil_omop::map(&[input.path().into()], &mapping, &out, &job())?;
+        medveil_omop::map(&[input.path().into()], &mapping, &out, &Storage::Plain, &job())?;
         let read = |name: &str| fs::read_to_string(out.join(format!("{name}.csv")));
         let names = ["person", "condition_occurrence", "measurement"];
         Ok(names.map(|name| (name.to_owned(), read(name).unwrap_or_default())).into())
@@ -296,6 +297,21 @@ fn a_referral_shows_and_withholds_the_same_under_any_names() {
 }
 
 #[test]
+fn a_node_reads_a_table_as_its_layout_states() {
+    let mut export = NAMED.clone();
+    let (_, text) = &mut export.files[0];
+    *text = format!("a,b,c\n1,2,3\n{text}").replace('\n', ",beside\n");
+    let mut tables = export.dictionary.tables().to_vec();
+    tables[0].layout = tables[0].layout.with("range", "A3:C").unwrap();
+    export.dictionary = Schema::new(tables);
+
+    let granted = [Conditions];
+    let clean = released(&NAMED.hospital(), &NAMED, &granted);
+    assert!(!clean[0].is_empty());
+    assert_eq!(released(&export.hospital(), &export, &granted), clean);
+}
+
+#[test]
 fn an_older_dictionary_keeps_its_classes_and_its_registration() {
     let mut tables = NAMED.dictionary.tables().to_vec();
     for table in &mut tables {
@@ -305,7 +321,7 @@ fn an_older_dictionary_keeps_its_classes_and_its_registration() {
     }
     let bare = Export { dictionary: Schema::default(), ..NAMED.clone() };
     let (world, text) = (bare.hospital(), Schema::new(tables).to_toml());
-    write_dictionary(&world, &text.replace("version = 3", "version = 2"));
+    write_dictionary(&world, &text.replace("version = 4", "version = 2"));
     assert_eq!(listed_classes(&world), listed_classes(&bare.hospital()));
 
     write_dictionary(&world, &text);

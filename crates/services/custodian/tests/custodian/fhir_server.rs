@@ -263,7 +263,8 @@ fn a_search_and_an_export_give_one_dataset_although_tokens_expire() {
     assert_eq!((read(&world, &server, 0), registered(&world)), (None, (1, 40)));
     assert!(server.state().token.0 > 3, "tokens expired between the pages");
     let copy = world.settings().folder.join("sources/tumours/1/Observation.ndjson");
-    assert!(std::fs::read_to_string(copy).unwrap().contains(r#"{"value":5.50}"#));
+    let copy = String::from_utf8(medveil_scratch::read(copy).unwrap()).unwrap();
+    assert!(copy.contains(r#"{"value":5.50}"#));
 
     server.state().can_export = true;
     assert_eq!((read(&world, &server, 1), registered(&world)), (None, (1, 40)));

@@ -343,7 +343,7 @@ fn a_value_that_was_edited_in_a_bundle_is_caught() {
         if point == Point::Picked {
             for number in 1..=30 {
                 let path = copies.join(bundle(number).0);
-                let text = std::fs::read_to_string(&path).unwrap();
+                let text = String::from_utf8(medveil_scratch::read(&path).unwrap()).unwrap();
                 std::fs::write(&path, text.replace("\"final\"", "\"amended\"")).unwrap();
             }
         }

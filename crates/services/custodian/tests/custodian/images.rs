@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use medveil_custodian::audit::Fault;
 use medveil_custodian::openings::IMAGE_BYTES;
+use medveil_custodian::project::LOSSES;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::*;
@@ -84,8 +85,13 @@ fn images_of_those_who_consent_are_released_kept_and_audited() {
     let world = scans(30).consenting(6..=30);
     std::fs::write(place(&world, 7, 9).with_extension("dcm"), &slice(7, 9, "NO", 64)[..300])
         .unwrap();
+    let waits = world.keeper().turn().unwrap().faulty.pop().map(|(_, name)| name);
+    assert_eq!(waits.as_deref(), Some("custodian.source_incomplete"));
+    crate::exports::accept(&world);
     let request = world.granted();
     assert_eq!(world.keeper().turn().unwrap().ended.last().unwrap().3, "done");
+    let losses = std::fs::read_to_string(world.release_folder(request, 1).join(LOSSES)).unwrap();
+    assert!(losses.contains("unreadable images: 1"), "{losses}");
     let figures = world.posted(request).unwrap().value.figures;
     assert_eq!((figures.patients, figures.records, figures.epsilon), (25, 45, 1_000_000));
     let before = images(&world, request, 1);
@@ -94,7 +100,7 @@ fn images_of_those_who_consent_are_released_kept_and_audited() {
     let weights: BTreeSet<_> = before.iter().map(|image| value(image, 0x0010_1030)).collect();
     assert!(pseudonyms.len() == 25 && weights.len() > 10);
     let kept = world.safe.kept.borrow().values().next().unwrap().clone();
-    assert_eq!(kept.len(), 45 + 4, "with the receipt, two reports and the data dictionary");
+    assert_eq!(kept.len(), 45 + 5, "with receipt, two reports, data dictionary and losses");
     let names_nobody = |bytes: &[u8]| !holds(bytes, "Brook");
     assert!(kept.iter().all(|(name, bytes)| names_nobody(name.as_bytes()) && names_nobody(bytes)));
     let private = world.release_folder(request, 1).with_file_name("1.private.json");

@@ -20,6 +20,7 @@ mod classes;
 mod common_model;
 mod consent_profiles;
 mod crashes;
+mod credentials;
 mod databases;
 mod dictionaries;
 mod disclosure;
@@ -65,6 +66,7 @@ mod temporary_refusals;
 mod traces;
 mod upgrades;
 mod variables;
+mod working_copies;
 mod world;
 
 #[path = "../../../../chain/ledger/tests/ledger/common.rs"]

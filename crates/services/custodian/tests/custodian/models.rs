@@ -83,7 +83,7 @@ pub fn register(world: &World, edit: Option<Edit>) -> (Fingerprint, String) {
         progress: &|_| (),
     };
     let inputs = [world.home.path().join("data")];
-    let found = fingerprint(&inputs, &study, &job).unwrap();
+    let found = fingerprint(&inputs, &Default::default(), &study, &job).unwrap();
     let mut schema = found.schema(&inputs, None, &job).unwrap();
     if let Some(edit) = edit {
         let mut files = serde_json::from_str(&schema).unwrap();

@@ -59,14 +59,17 @@ fn pacs_is_registered_released_from_audited_and_followed() {
 }
 
 #[test]
-fn pacs_with_an_image_without_a_header_is_registered_without_it() {
+fn pacs_with_an_image_without_a_header_is_registered_once_that_loss_is_accepted() {
     let world = World::new(1).holding([], &plan());
     let pacs = MockPacs::start((1..=3).map(study).collect());
     pacs.archive().studies[1].images[0].drain(..132);
+    assert_eq!(turn(&world, &pacs, 1).as_deref(), Some("custodian.source_incomplete"));
+    assert_eq!(registered(&world), None);
+    crate::exports::accept(&world);
     assert_eq!((turn(&world, &pacs, 1), registered(&world)), (None, Some((1, 5))));
     // Only that study is retrieved again, in case the image was mended.
     assert_eq!((turn(&world, &pacs, 2), registered(&world)), (None, Some((1, 5))));
-    assert_eq!(pacs.retrievals(), 3 + 1);
+    assert_eq!(pacs.retrievals(), 3 + 3 + 1);
 }
 
 #[test]

@@ -2,11 +2,12 @@
 
 use std::fs;
 
-use medveil_custodian::Ledger as _;
 use medveil_custodian::preview::{preview_for_committee, preview_terms};
 use medveil_custodian::statement::release_statement;
+use medveil_custodian::{Ledger as _, ledger};
 use medveil_deid_core::plan::builtin;
 use medveil_ledger::state::parameters::NEWEST_RULES;
+use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Ask;
 use medveil_ledger::template::Template;
 use medveil_ledger::terms::{Approvals, ConsentMode, Terms};
@@ -17,14 +18,24 @@ use medveil_protocol::{PreviewVerdict, ReleasePreview};
 use medveil_report::Statement;
 
 use crate::common::organisation;
+use crate::holders::{list, turns};
 use crate::images::passes;
 use crate::latest_refusal::import;
 use crate::latest_refusal::{record, row};
+use crate::projects::order;
 use crate::scene::{particulars, set};
 use crate::world::*;
 
-/// One visit of each of 120 patients.
+/// A clinic whose columns are confirmed.
 fn clinic() -> World {
+    let world = unconfirmed_clinic();
+    world.confirm().unwrap();
+    world.keeper().turn().unwrap();
+    world
+}
+
+/// One visit of each of 120 patients.
+fn unconfirmed_clinic() -> World {
     let mut table = "patient_id,sex,age,visit_date,diagnosis_code,glucose,hba1c\n".to_owned();
     for n in 1..=120_u8 {
         let (sex, age) = (["male", "female"][usize::from(n % 2)], 30 + n % 47);
@@ -154,7 +165,7 @@ fn criteria_that_select_few_patients_get_the_worst_case_without_a_trial() {
     assert!(preview.obstacle.is_none() && preview.lost_columns.is_empty());
     let stated = statement(&preview);
     let conclusion = &stated.conclusion;
-    assert!(conclusion.lower_guess.or(conclusion.guess).is_some_and(|risk| risk < 0.091));
+    assert!(conclusion.guess.is_some_and(|risk| risk < 0.091));
     assert_eq!(conclusion.further_grade().map(|grade| grade.guess), Some(1.0));
     assert!(columns(&stated).contains(&"hba1c"));
 }
@@ -201,7 +212,7 @@ fn under_criteria_the_committee_s_statement_does_not_depend_on_the_cohort() {
         stated
     });
     assert_eq!(first, second);
-    assert!(first.conclusion.lower_guess == Some(0.09091) && columns(&first).contains(&"glucose"));
+    assert!(first.conclusion.guess == Some(0.09091) && columns(&first).contains(&"glucose"));
 }
 
 /// The dictionary of [`clinic`], from before it exported `hba1c`.
@@ -220,9 +231,8 @@ columns = [
 ]"#;
 
 /// Grants a request under `research-cohort`, and lets the custodian work.
-fn granted(world: &World, requires_confirmed: bool) -> RequestId {
-    let plan = builtin::find("research-cohort").unwrap().plan();
-    let plan = Digest(plan.requiring_confirmed(requires_confirmed).digest());
+fn granted(world: &World) -> RequestId {
+    let plan = digest("research-cohort");
     let request = world
         .request("research", |terms| (terms.plan, terms.consent) = (plan, ConsentMode::OptOut));
     world.keeper().turn().unwrap();
@@ -235,27 +245,46 @@ fn posted_statement(world: &World, request: RequestId) -> Statement {
 }
 
 #[test]
-fn a_contract_s_limit_applies_to_the_lower_end_of_a_draft() {
-    let world = clinic();
-    let request = granted(&world, false);
-    assert!(world.posted(request).unwrap().value.figures.risk_ppm <= 200_000);
-    let Statement { conclusion, manifest, .. } = posted_statement(&world, request);
-    assert!(conclusion.is_draft() && conclusion.guess > Some(0.9));
-    assert!(manifest.recipient.is_some() && manifest.patients.unwrap().count == 120);
+fn new_data_wait_for_the_dictionary_but_a_deletion_list_does_not() {
+    let world = clinic().consenting(1..=40);
+    let (plan, dictionary) = (digest("research-cohort"), format!("schemas/{LABEL}.toml"));
+    let request = world.request("research", |terms| terms.plan = plan);
+    turns(&world);
+    fs::remove_file(world.settings().plans.join(dictionary)).unwrap();
+    turns(&world);
+    order(&world, request);
+    turns(&world);
+    assert_eq!(world.posted(request).unwrap().version, 1);
+
+    world.withdraw(3);
+    turns(&world);
+    let versions = |number| {
+        let posted = ledger::version::<Release>(&world.book, &world.release_id(request), number);
+        posted.unwrap().map(|posted| posted.value.figures.dataset_version)
+    };
+    assert_eq!((versions(2), list(&world, request).unwrap().len()), (versions(1), 1));
+    assert_eq!(world.keeper().backlog().unwrap().unconfirmed, [world.dataset].into());
+
+    world.confirm().unwrap();
+    turns(&world);
+    assert!(versions(3) > versions(2));
 }
 
 #[test]
-fn a_release_waits_for_the_dictionary_that_its_contract_demands_and_withholds_new_columns() {
-    let world = clinic();
-    let request = granted(&world, true);
+fn a_release_waits_for_the_dictionary_and_withholds_new_columns() {
+    let world = unconfirmed_clinic();
+    let request = granted(&world);
     assert!(world.posted(request).is_none());
+    assert_eq!(world.keeper().backlog().unwrap().unconfirmed, [world.dataset].into());
     let folder = world.settings().plans.join("schemas");
     fs::create_dir_all(&folder).unwrap();
     let confirmed = DICTIONARY.replace(" }", ", confirmed-by = 'Li' }");
     fs::write(folder.join(format!("{LABEL}.toml")), confirmed).unwrap();
     let turn = world.keeper().turn().unwrap();
     assert!(world.posted(request).is_some(), "{turn:?}");
+    assert!(world.keeper().backlog().unwrap().unconfirmed.is_empty());
     let stated = posted_statement(&world, request);
+    assert!(stated.manifest.recipient.is_some() && stated.manifest.patients.unwrap().count == 120);
     assert!(!stated.conclusion.is_draft() && stated.conclusion.guess <= Some(0.2));
     assert!(columns(&stated).contains(&"glucose") && !columns(&stated).contains(&"hba1c"));
     passes(&world, request, 20);

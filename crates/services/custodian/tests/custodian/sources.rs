@@ -40,7 +40,13 @@ fn a_source_is_registered_as_the_command_would_and_additions_become_versions() {
         cancelled: &cancelled,
         progress: &|_| (),
     };
-    let print = medveil_run::fingerprint(&[world.home.path().join("data")], &study, &job).unwrap();
+    let print = medveil_run::fingerprint(
+        &[world.home.path().join("data")],
+        &Default::default(),
+        &study,
+        &job,
+    )
+    .unwrap();
     assert_eq!(first.value.fingerprint.root.0, print.root);
     // Without changes nothing is done. Then records are added at the end, and later a file.
     world.keeper().turn().unwrap();

@@ -2,11 +2,16 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::sync::atomic::AtomicBool;
 
 use medveil_custodian::*;
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::plan::{Match, Plan, Rule, Unmatched};
 use medveil_deid_core::study::MasterKey;
 use medveil_ledger::action::*;
 use medveil_ledger::state::custody::Custody;
@@ -16,6 +21,8 @@ use medveil_ledger::terms::Terms;
 use medveil_ledger::vocabulary::{DataClass, DataClasses, Purpose};
 use medveil_ledger::*;
 use medveil_protocol::document::Document;
+use medveil_run::sheet::{Choice, Sheet};
+use medveil_run::{Run, RunOptions};
 use medveil_synth::tumours;
 pub use medveil_synth::tumours::PLAN;
 use medveil_table::{parquet_record, write_records};
@@ -186,6 +193,9 @@ pub struct World {
     pub plan: Plan,
     /// The setting `known`.
     pub known: Option<PathBuf>,
+    /// Whether the steward [confirms](World::confirm) each export before the custodian starts, if
+    /// the plan has general rules. A plan that names its columns needs no dictionary.
+    pub has_steward: bool,
     /// The handles by the numbers of the patients, counted from 1.
     pub handles: BTreeMap<u8, AccountId>,
     pub consents: BTreeMap<u8, ConsentId>,
@@ -269,6 +279,7 @@ impl World {
             dataset,
             plan,
             known: None,
+            has_steward: true,
             handles: BTreeMap::new(),
             consents: BTreeMap::new(),
         }
@@ -322,6 +333,40 @@ impl World {
         }
     }
 
+    /// Confirms all that is proposed for the export, and keeps the open columns. Answers in the
+    /// dictionary stay. Returns `None` if the export cannot be reviewed.
+    pub fn confirm(&self) -> Option<()> {
+        let file = self.home.path().join(format!("plans/schemas/{LABEL}.toml"));
+        let given = std::fs::read_to_string(&file).ok();
+        let schema = given.map(|text| medveil_schema::Schema::from_toml(&text)).transpose().ok()?;
+        let plan = Plan::from_json(&self.plan.to_json().to_string()).unwrap();
+        let run = Run::new(plan, RunOptions { schema, ..RunOptions::default() }).unwrap();
+        let inputs = [self.home.path().join("data")];
+        let job = Job {
+            threads: NonZeroUsize::MIN,
+            memory: 64 << 20,
+            max_record: 16 << 20,
+            hints: Hints::default(),
+            cancelled: &AtomicBool::new(false),
+            progress: &|_| (),
+        };
+        let sheet = Sheet::new(&run.request(&inputs, Language::En).unwrap(), &job).ok()?;
+        if sheet.is_confirmed() {
+            return Some(());
+        }
+
+        let (mut edit, keep) = (sheet.edit("Lin").unwrap(), Choice::from_name("keep").unwrap());
+        for table in &sheet.tables {
+            edit.confirm_table(&table.name).ok()?;
+        }
+        for entry in sheet.entries() {
+            edit.confirm(&entry.id, entry.needs_answer.then_some(keep).as_slice()).ok()?;
+        }
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, edit.finish().ok()?.to_toml()).unwrap();
+        Some(())
+    }
+
     pub fn settings(&self) -> Settings {
         let is_mapped = self.home.path().join("plans/mappings").exists();
         let dataset = DatasetSettings {
@@ -350,6 +395,17 @@ impl World {
     }
 
     pub fn keeper_with(&self, hook: Hook, book: Book) -> Keeper {
+        let is_mapped = self.home.path().join("plans/mappings").exists();
+        let is_general = |rule: &Rule| match &rule.matcher {
+            Match::Column(name) => name.contains('*'),
+            other => matches!(other, Match::Kind(_)),
+        };
+        let needs_dictionary =
+            self.plan.head.unmatched == Unmatched::Keep || self.plan.rules.iter().any(is_general);
+        if self.has_steward && needs_dictionary && !is_mapped {
+            // A broken export is for the custodian to refuse.
+            self.confirm();
+        }
         Custodian::open_with(self.settings(), book, self.safe.clone(), hook).unwrap()
     }
 

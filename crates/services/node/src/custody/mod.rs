@@ -383,7 +383,7 @@ fn random<const N: usize>() -> Result<Zeroizing<[u8; N]>, Refusal> {
 }
 
 /// A random generator that is seeded by the system.
-fn rng() -> Result<ChaCha20Rng, Refusal> {
+pub(crate) fn rng() -> Result<ChaCha20Rng, Refusal> {
     Ok(ChaCha20Rng::from_seed(*random::<32>()?))
 }
 

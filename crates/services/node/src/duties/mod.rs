@@ -140,7 +140,11 @@ impl Node {
             let key = format!("{fault}/{}", source.dataset);
             Some(OpenDuty::new(DutyKind::Export, own, object, &key, "/sources"))
         });
-        warnings.chain(exports).collect()
+        let dictionaries = self.backlog().unconfirmed.into_iter().map(|dataset| {
+            let (object, key) = (ObjectRef::dataset(dataset), format!("dictionary/{dataset}"));
+            OpenDuty::new(DutyKind::Dictionary, own, object, &key, "/deliveries")
+        });
+        warnings.chain(exports).chain(dictionaries).collect()
     }
 
     /// A feasibility count stays pending without a vote. Only its document says that it is one.

@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
+use medveil_node::backup::RestoreOptions;
 use medveil_node::{Folder, Members};
 
 const NOW: u64 = 1_767_225_600_000;
@@ -141,7 +142,7 @@ fn staff_that_were_added_after_a_rollback_are_kept() {
 }
 
 #[test]
-fn a_backup_has_the_records_once_and_where_every_version_restores_them() {
+fn a_backup_restores_the_records_once_wherever_they_were() {
     for state in ["earlier", "moved", "without data"] {
         let (parent, folder) = earlier_folder();
         if state != "earlier" {
@@ -151,13 +152,16 @@ fn a_backup_has_the_records_once_and_where_every_version_restores_them() {
             fs::remove_dir_all(folder.data()).unwrap();
         }
         let backup = parent.path().join("monday");
+        let key = parent.path().join("recovery.key");
+        folder.add_recovery_key(&key).unwrap();
         folder.backup(&backup).unwrap();
-        for name in FILES {
-            assert!(backup.join("node/data").join(name).is_file(), "{state}");
-            assert!(!backup.join("node/node-records").join(name).exists(), "{state}");
-        }
         let restored = Folder::new(parent.path().join("restored"));
-        restored.restore_backup(&backup, None, NOW).unwrap();
+        let options = RestoreOptions { key: Some(&key), snapshot: None };
+        restored.restore_backup(&backup, options, NOW).unwrap();
+        for name in FILES {
+            assert!(restored.data().join(name).is_file(), "{state}");
+            assert!(!apart(&restored).join(name).exists(), "{state}");
+        }
         assert_whole(&restored);
     }
 }

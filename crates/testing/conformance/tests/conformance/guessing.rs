@@ -18,7 +18,11 @@ const LATER_STAGES: [&str; 8] = [
 
 /// Their parts that come before it: they recognise files, scan them, and draft or confirm it.
 const EARLIER_STAGES: [(&str, &str); 2] = [
-    ("deid/table", "csv/heading.rs csv/column_names.rs csv/sums.rs csv/look.rs parquet/look.rs"),
+    (
+        "deid/table",
+        "csv/heading.rs csv/coded_header.rs csv/column_names.rs csv/sums.rs csv/look.rs \
+         parquet/look.rs",
+    ),
     (
         "deid/run",
         "intake/ formats/ scan.rs schema.rs check/ sheet/ source_dictionary/ pipeline/profile.rs \

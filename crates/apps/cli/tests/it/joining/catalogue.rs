@@ -35,8 +35,10 @@ fn descriptions_reach_all_members_and_applications_only_the_parties() {
     }
 
     let copy = format!("data/documents/b/{file}");
+    net.ok("node recovery-key --dir c --out recovery.key");
     net.ok("node backup --dir c --out backup");
-    assert_eq!(net.home.read(&format!("backup/node/{copy}")), net.home.read(&format!("b/{copy}")));
+    net.ok("node restore --from backup --recovery-key recovery.key --dir restored");
+    assert_eq!(net.home.read(&format!("restored/{copy}")), net.home.read(&format!("b/{copy}")));
     net.home.write(&format!("b/{copy}"), "damaged");
     net.ok(&format!("request read {request} --out repaired @b +b"));
     assert_eq!(net.home.text("repaired/<i>p.pdf"), "the protocol");

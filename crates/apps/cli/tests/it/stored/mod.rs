@@ -5,6 +5,7 @@
 
 #[path = "../../../../steward/tests/steward/stored/archive.rs"]
 mod archive;
+mod backups;
 mod consortium;
 #[path = "../../../../steward/tests/steward/stored/delivery.rs"]
 #[allow(dead_code, reason = "the steward's tests use the rest")]
@@ -12,14 +13,20 @@ mod delivery;
 mod networks;
 mod projects;
 
+use crate::Home;
 use crate::network::Network;
 
 /// Starts the only node of a stored network, on free ports.
 fn start_stored(file: &str) -> Network {
+    start_after(|home| archive::unpack(home, "cli", file))
+}
+
+/// The same for the network that `create` puts into a home.
+fn start_after(create: impl FnOnce(&Home)) -> Network {
     let mut network = Network::new(1);
     let fresh = settings(&network);
     std::fs::remove_dir_all(network.home.path("network")).unwrap();
-    archive::unpack(&network.home, "cli", file);
+    create(&network.home);
     let stored = settings(&network);
     for name in ["listen", "http"] {
         let [was, is] = [&stored, &fresh].map(|settings| settings[name].as_str().unwrap());

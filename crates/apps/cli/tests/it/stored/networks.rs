@@ -46,6 +46,10 @@ fn continue_network(archive: &str, third_block: &str) {
     assert!(block["digest"].as_str().unwrap().starts_with(third_block), "{archive}");
     assert!(network.note(0, 1) > 20);
 
+    // The oldest of these nodes has no `[api]`.
+    let stranger = ureq::get(format!("{}/api/v1/patients", network.url(0))).call();
+    assert!(matches!(stranger, Err(ureq::Error::StatusCode(401))), "{archive}");
+
     // Its dataset was registered before labels were noted beside the key.
     let datasets = network.get(0, "/api/v1/datasets").unwrap();
     let (home, folder) = (&network.home, network.dir(0));

@@ -185,6 +185,17 @@ fn assert_delivers_february(consortium: &Consortium) {
         consortium.ok("institute", &format!("project order hospital-1/{label}"));
     }
 
+    // These projects began with drafts. New data wait until the steward has confirmed them.
+    wait_for("a waiting release", TIMEOUT, || {
+        let requests = consortium.ok("hospital-1", "request list --json").stdout;
+        requests.contains("custodian.unconfirmed").then_some(())
+    });
+    std::fs::create_dir_all(home.path("network/hospital-1/plans/schemas")).unwrap();
+    for dataset in ["records", "wards"] {
+        let dictionary = format!("network/hospital-1/plans/schemas/{dataset}.toml");
+        home.confirm(&[&format!("network/hospital-1/{dataset}")], &dictionary);
+    }
+
     for label in consortium.projects() {
         let next = consortium.fetch(&label, consortium.stored_version() + 1);
         let second = consortium.delivery("second", &label);

@@ -11,6 +11,7 @@ use medveil_ledger::action::DatasetRegister;
 use medveil_ledger::state::dataset::{Dataset, Fingerprint as OnLedger, HashSuite, Level};
 use medveil_ledger::{DatasetId, Digest, OrganisationId, Slug};
 use medveil_protocol::{Event, List, Record, paths};
+use medveil_run::temporary::PrivateFolder;
 use medveil_run::{self as dataset, Converted, DatasetError, Fingerprint};
 use medveil_steward::args::RunArgs;
 use medveil_steward::command::{job, read_key, total_size};
@@ -19,7 +20,6 @@ use medveil_steward::failure::Failure;
 use medveil_steward::signals::interruptible;
 use medveil_table::Job;
 use serde_json::json;
-use tempfile::TempDir;
 
 use super::arguments::ListArgs;
 use super::labels::Label as _;
@@ -253,6 +253,7 @@ pub fn fingerprint(inputs: &[PathBuf], label: Slug, key: &MasterKey) -> Result<O
         max_record: 4 << 20,
         encoding: None,
         delimiter: None,
+        header: false,
         no_header: false,
         skip_rows: None,
         date_order: None,
@@ -269,8 +270,12 @@ fn read(
     study: &Study,
     job: &Job<'_>,
 ) -> Result<(Fingerprint, String), DatasetError> {
-    let converted =
-        Converted::new(inputs, label.as_str(), &BTreeSet::new(), &std::env::temp_dir())?;
+    let converted = Converted::new(
+        inputs,
+        (label.as_str(), &Default::default()),
+        &BTreeSet::new(),
+        &std::env::temp_dir(),
+    )?;
     let folder = converted.as_ref().map(|converted| [converted.path().to_owned()]);
     read_unconverted(folder.as_ref().map_or(inputs, |folder| folder), study, job)
 }
@@ -280,13 +285,16 @@ fn read_unconverted(
     study: &Study,
     job: &Job<'_>,
 ) -> Result<(Fingerprint, String), DatasetError> {
-    let found = dataset::fingerprint(inputs, study, job)?;
+    let found = dataset::fingerprint(inputs, &Default::default(), study, job)?;
     let schema = found.schema(inputs, None, job)?;
     Ok((found, schema))
 }
 
 /// Reads a database or a server among the inputs into a temporary folder, as a node would.
-fn extract_remote(args: &RegisterArgs, console: &Console) -> Result<Option<TempDir>, Failure> {
+fn extract_remote(
+    args: &RegisterArgs,
+    console: &Console,
+) -> Result<Option<PrivateFolder>, Failure> {
     let mut places = Vec::new();
     for input in &args.inputs {
         places.extend(dataset_add::remote_place(input, args.queries.as_deref(), console)?);
@@ -307,7 +315,7 @@ fn extract_remote(args: &RegisterArgs, console: &Console) -> Result<Option<TempD
         hashes: HashSuite::International,
         watch: false,
     };
-    let folder = tempfile::tempdir().map_err(Failure::unusable)?;
+    let folder = PrivateFolder::new().map_err(Failure::unusable)?;
     source_check::extract(&dataset, folder.path())
         .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))?;
     Ok(Some(folder))

@@ -292,15 +292,14 @@ fn note_unconfirmed(contents: &Contents, entry: &Entry, settings: &Settings, con
     };
     let Some(export) = export else {
         return console.wrapped(console.text(
-            "Its source dictionary is not confirmed, so its releases would be drafts.",
-            "其源数据字典尚未确认，发布包将是草稿。",
+            "Its source dictionary is not confirmed, so its releases wait.",
+            "其源数据字典尚未确认，发布将一直等待。",
         ));
     };
     let dictionary = settings.plans.join(format!("schemas/{}.toml", entry.label));
     console.wrapped(console.text(
-        "Its source dictionary is not confirmed. Its releases are drafts, and wait if the contract \
-         allows none. To confirm it, run:",
-        "其源数据字典尚未确认，发布包将是草稿；合同不允许草稿时，发布将等待。请运行以下命令确认：",
+        "Its source dictionary is not confirmed, so its releases wait. To confirm it, run:",
+        "其源数据字典尚未确认，发布将一直等待。请运行以下命令确认：",
     ));
     let (export, dictionary) = (export.display(), dictionary.display());
     console.note(format!("  medveil review {export} --plan research-cohort --schema {dictionary}"));

@@ -47,6 +47,7 @@ pub mod linkage;
 pub mod measure;
 pub mod network;
 pub mod node;
+mod node_backup;
 mod node_card;
 mod node_join;
 mod node_restart;

@@ -22,7 +22,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tracing::{error, info, warn};
 
-use super::{node_card, node_join, node_restart, node_voting, output};
+use super::{node_backup, node_card, node_join, node_restart, node_voting, output};
 use crate::logging;
 use crate::node_args::NodeArgs;
 use crate::node_failure::{IntoFailure as _, problem_text, refused, refused_start};
@@ -78,17 +78,25 @@ pub enum NodeCommand {
     /// Save a node's keys, settings, plans, private data and chain, while it runs
     #[command(after_help = "Example:\
                             \n  medveil node backup --dir hospital-1 --out monday.backup\n\n\
-                            The backup holds keys and patient data, and is not encrypted.")]
-    Backup(BackupArgs),
-    /// Restore a node from a backup, or bootstrap an empty node from a snapshot
+                            The backup is encrypted to the keys of `node recovery-key`.")]
+    Backup(node_backup::BackupArgs),
+    /// Make a key that opens the node's later backups, to be kept off the node
     #[command(after_help = "Example:\
+                            \n  medveil node recovery-key --dir hospital-1 --out recovery.key\n\n\
+                            The node keeps only its public half, in keys/recovery.pub. Earlier \
+                            keys stay valid until you delete their lines there.")]
+    RecoveryKey(node_backup::RecoveryKeyArgs),
+    /// Restore a node from a backup, or bootstrap an empty node from a snapshot
+    #[command(after_help = "Examples:\
+                            \n  medveil node restore --from monday.backup --recovery-key \
+                            recovery.key --dir hospital-1\
                             \n  medveil node restore --from monday.snapshot --dir \
                             consortium/hospital-1\
                             \n  medveil node run --dir consortium/hospital-1\n\n\
                             A validator that lost its data waits for the next epoch, so that it \
                             never votes twice. If keys/node.starts is lost too, give it a new key \
                             (`governance rotate-validator`).")]
-    Restore(RestoreArgs),
+    Restore(node_backup::RestoreArgs),
     /// Generate a node key, and print its public key
     #[command(after_help = "Example:\n  medveil node key --out keys/node.key")]
     Key(KeyArgs),
@@ -136,37 +144,6 @@ pub struct SnapshotArgs {
     pub json: bool,
 }
 
-/// `medveil node backup`.
-#[derive(Args, Debug)]
-pub struct BackupArgs {
-    /// The member's folder
-    #[arg(long, value_name = "DIR")]
-    pub dir: PathBuf,
-    /// The backup's folder, which must not exist
-    #[arg(long, value_name = "DIR")]
-    pub out: PathBuf,
-    /// Print one JSON object
-    #[arg(long)]
-    pub json: bool,
-}
-
-/// `medveil node restore`.
-#[derive(Args, Debug)]
-pub struct RestoreArgs {
-    /// The backup or snapshot
-    #[arg(long, value_name = "PATH")]
-    pub from: PathBuf,
-    /// With a backup: take the chain from this snapshot instead
-    #[arg(long, value_name = "FILE")]
-    pub snapshot: Option<PathBuf>,
-    /// The member's folder
-    #[arg(long, value_name = "DIR")]
-    pub dir: PathBuf,
-    /// Print one JSON object
-    #[arg(long)]
-    pub json: bool,
-}
-
 /// `medveil node key`.
 #[derive(Args, Debug)]
 pub struct KeyArgs {
@@ -193,8 +170,9 @@ pub fn run(args: &NodeCommandArgs, console: &Console) -> Result<(), Failure> {
         NodeCommand::CanStop(args) => node_voting::can_stop(args, console),
         NodeCommand::Status(args) => status(args, console),
         NodeCommand::Snapshot(args) => snapshot(args, console),
-        NodeCommand::Backup(args) => backup(args, console),
-        NodeCommand::Restore(args) => restore(args, console),
+        NodeCommand::Backup(args) => node_backup::backup(args, console),
+        NodeCommand::RecoveryKey(args) => node_backup::recovery_key(args, console),
+        NodeCommand::Restore(args) => node_backup::restore(args, console),
         NodeCommand::Key(args) => key(args, console),
     }
 }
@@ -565,42 +543,6 @@ fn unexpected(response: Response, console: &Console) -> Failure {
             Failure::unusable(console.text("invalid response from the node", "节点的回答无法解读"))
         }
     }
-}
-
-fn backup(args: &BackupArgs, console: &Console) -> Result<(), Failure> {
-    let height =
-        Folder::new(&args.dir).backup(&args.out).map_err(|refusal| refused(&refusal, console))?;
-    if args.json {
-        return console.json(&json!({ "out": args.out, "height": height }));
-    }
-    let out = args.out.display();
-    console.print(match height {
-        Some(height) => console.say(
-            format!("{out}: saved, with the chain up to block {height}"),
-            format!("{out}：已备份，含截至区块 {height} 的链"),
-        ),
-        None => console.say(
-            format!("{out}: saved without the chain, since the node is stopped"),
-            format!("{out}：已备份；节点未运行，因此不含链"),
-        ),
-    })
-}
-
-fn restore(args: &RestoreArgs, console: &Console) -> Result<(), Failure> {
-    let folder = Folder::new(&args.dir);
-    let restored = if args.from.is_dir() || args.snapshot.is_some() {
-        folder.restore_backup(&args.from, args.snapshot.as_deref(), clock::now_ms())
-    } else {
-        folder.restore(&args.from, clock::now_ms())
-    };
-    let height = restored.map_err(|refusal| refused(&refusal, console))?;
-    if args.json {
-        return console.json(&json!({ "dir": args.dir, "height": height }));
-    }
-    console.print(console.say(
-        format!("the node of {} begins after block {height} when it is run", args.dir.display()),
-        format!("{} 的节点下次运行时将从区块 {height} 之后开始", args.dir.display()),
-    ))
 }
 
 fn key(args: &KeyArgs, console: &Console) -> Result<(), Failure> {

@@ -8,6 +8,7 @@ use medveil_ledger::action::{CustodyRequestKey, CustodyRetire};
 use medveil_ledger::{Action, CustodyId, ObjectRef};
 use medveil_node::custody::{self, CustodyClient as _, CustodyError, Deposit, Fetch};
 use medveil_protocol::{Event, List, paths};
+use medveil_run::temporary::PrivateFolder;
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use medveil_vault::manifest::Manifest;
@@ -77,12 +78,8 @@ fn seal_anew(
     let manifest = client.manifest(&custody::subject(object, version))?;
     let suite =
         Manifest::check(&manifest, &medveil_vault::Digest(kept.manifest.0))?.envelope().suite;
-    let mut folder = tempfile::Builder::new();
-    folder.prefix(".medveil-reseal-");
-    #[cfg(unix)]
-    folder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
-    let folder =
-        folder.tempdir_in(".").map_err(|error| CustodyError::File { path: ".".into(), error })?;
+    let folder = PrivateFolder::new_in(".".as_ref());
+    let folder = folder.map_err(|error| CustodyError::File { path: ".".into(), error })?;
     let [out, got, put] = ["data", "get", "put"].map(|name| folder.path().join(name));
     let fetch = Fetch { object, version, out, state: got };
     let ask = |keys| Action::from(CustodyRequestKey { object, version, keys });

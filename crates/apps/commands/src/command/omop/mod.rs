@@ -10,6 +10,7 @@ use medveil_deid_core::detect;
 use medveil_errors::{Message, message, phrase};
 use medveil_omop::{BUILT_IN, Mapped, Mapping, Proposals};
 use medveil_run::Stage;
+use medveil_scratch::Storage;
 use medveil_steward::args::RunArgs;
 use medveil_steward::command::plan_file::load_schema;
 use medveil_steward::command::{job, write_new};
@@ -229,7 +230,7 @@ fn code_maps(files: &[Proposals], out: &Path, folder: &Path, console: &Console) 
 
 fn map(args: &MapArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {
     let (mapping, stage) = prepare(args)?;
-    let mapped = medveil_omop::map(&args.inputs, &mapping, stage.path(), job);
+    let mapped = medveil_omop::map(&args.inputs, &mapping, stage.path(), &Storage::Plain, job);
     let mapped = mapped.map_err(Failure::invalid)?;
     stage.publish().map_err(Failure::invalid)?;
     make_private(&args.out)?;

@@ -94,7 +94,10 @@ impl Draft {
             checked.refuse("title", wrong);
         }
         let is_for_queries = match form.get("delivers") {
-            "" => before.as_ref().is_some_and(|old| AnswerPlan::parse(old.terms.plan).is_some()),
+            "" => match &before {
+                Some(old) => AnswerPlan::parse(old.terms.plan).is_some(),
+                None => template.gives_statistics(),
+            },
             delivers => delivers == "answers",
         };
         let hosting = hosting::find(visit, ContractId::derive(chain, publisher, label)).await?;
@@ -288,7 +291,12 @@ pub(super) fn title_field(look: &Look, checked: &Checked<'_>, default: &str) -> 
 fn kind_fields(look: &Look, actor: &Actor, checked: &Checked<'_>) -> Markup {
     let field = |name, en, zh| Field { name, label: look.say(en, zh), ..Field::default() };
     let templates = Template::ALL.iter().map(|one| (one.name().into(), template_name(look, *one)));
+    let usual = look.say(
+        "The usual: records, or only counts for public health",
+        "按模板：明细数据；公共卫生报告仅提供计数",
+    );
     let kinds = [
+        (String::new(), usual.to_owned()),
         ("records".to_owned(), look.say("De-identified records", "去标识化的明细数据").to_owned()),
         ("answers".to_owned(), look.say("Statistics only", "仅统计结果").to_owned()),
         (

@@ -37,8 +37,6 @@ pub(super) const PATH: &str = "/contracts/new/plan";
 
 /// The field with a plan that is not built in.
 pub(super) const OWN: &str = "own-plan";
-/// The field that says whether the source dictionary must be confirmed.
-pub(super) const CONFIRMED: &str = "confirmed";
 /// The field for k.
 const GROUP: &str = "group";
 
@@ -59,10 +57,9 @@ fn chosen(form: &Form) -> Option<Result<Plan, Failed>> {
     Some(plan.map(Plan::general).and_then(|plan| changed(plan, form)))
 }
 
-/// The plan that the contract will name: the chosen one, with or without the demand for a confirmed
-/// source dictionary. `None` if its text is invalid or not here.
+/// The plan that the contract will name: the chosen one. `None` if its text is invalid or not here.
 pub(super) fn agreed(draft: &Draft, form: &Form) -> Option<Rules> {
-    let plan = match form.get(OWN) {
+    Some(match form.get(OWN) {
         "" => {
             let digest: Digest = form.get("plan").parse().ok()?;
             match draft.plan_before.as_ref().filter(|plan| plan.digest() == digest.0) {
@@ -75,10 +72,6 @@ pub(super) fn agreed(draft: &Draft, form: &Form) -> Option<Rules> {
             }
         }
         text => Rules::read(text.as_bytes()).ok()?,
-    };
-    Some(match form.get(CONFIRMED) {
-        "" => plan,
-        answer => plan.requiring_confirmed(answer != "no"),
     })
 }
 

@@ -118,11 +118,10 @@ impl TermsForm<'_> {
 
     fn plan(&self) -> Markup {
         let (look, mut plans) = (self.look, plans(self.draft));
-        // The demand for a confirmed dictionary has its own field.
-        let built_in = builtin::all().find(|builtin| builtin.has_digest(&self.terms.plan.0));
-        let initial = built_in.map_or(self.terms.plan, |builtin| Digest(builtin.digest()));
+        let initial = self.terms.plan;
         if !plans.contains(&initial) {
-            if self.draft.is_hosted {
+            // The contract's own form of a listed plan takes its place.
+            if self.draft.is_hosted || builtin::all().any(|it| it.has_digest(&initial.0)) {
                 plans.retain(|plan| plan_name(look, *plan) != plan_name(look, initial));
             }
             plans.push(initial);
@@ -157,20 +156,6 @@ impl TermsForm<'_> {
                 }
             }
         }
-    }
-
-    /// A new contract for cohorts demands a confirmed dictionary. An amendment keeps what it had.
-    fn dictionary(&self) -> Markup {
-        if self.draft.is_for_queries || self.terms.is_about_one_patient() {
-            return html! {};
-        }
-        let is_required = self.draft.plan_before.as_ref().is_none_or(|it| it.requires_confirmed());
-        let choices = [
-            ("yes", Text::new("Must be confirmed", "须经确认")),
-            ("no", Text::new("Drafts may be delivered", "允许交付草稿")),
-        ];
-        let label = Text::new("Source dictionary", "源数据字典");
-        self.choice(plan::CONFIRMED, label, if is_required { "yes" } else { "no" }, choices)
     }
 
     fn approval(&self) -> Markup {
@@ -306,7 +291,6 @@ impl TermsForm<'_> {
                 Text::new("Minimum number of patients", "最少患者数"),
                 terms.min_cohort,
             ))
-            (self.dictionary())
             @for (name, label, millionths) in numbers {
                 (self.text(name, label, decimal(millionths)))
             }

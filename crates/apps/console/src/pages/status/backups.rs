@@ -27,8 +27,13 @@ pub(super) fn warning(look: &Look, history: &[Backup], now_ms: u64) -> Option<&'
     }
     match history.iter().find(|backup| backup.is_complete()) {
         None => Some(look.say("No backup is on record", "尚无备份记录")),
-        Some(last) => (now_ms.saturating_sub(last.started_ms) > MAX_AGE_MS)
-            .then(|| look.say("The last backup is over a week old", "已超过一周未备份")),
+        Some(last) if now_ms.saturating_sub(last.started_ms) > MAX_AGE_MS => {
+            Some(look.say("The last backup is over a week old", "已超过一周未备份"))
+        }
+        Some(last) if !last.has_recovery_key => {
+            Some(look.say("The last backup has no recovery key", "最近一次备份未使用恢复密钥"))
+        }
+        Some(_) => None,
     }
 }
 
@@ -56,14 +61,16 @@ pub(super) fn section(look: &Look, history: &[Backup], folder: &str, now_ms: u64
         details {
             summary { (look.say("How to back up and restore", "如何备份与恢复")) }
             p { (look.say(
-                "Schedule the first command on the server; the node keeps running. A backup holds \
-                 keys and patient data, so store it securely. Never run two nodes with one key.",
-                "请在服务器上定时执行第一条命令，无需停机。备份含有密钥和患者数据，须妥善保管。\
+                "Make a recovery key once, and keep it off the server. Then schedule the second \
+                 command; the node keeps running. Never run two nodes with one key.",
+                "请先生成恢复密钥，并保存在服务器之外；再定时执行第二条命令，无需停机。\
                  切勿用同一密钥运行两个节点。"
             )) }
             pre .said {
+                "medveil node recovery-key --dir " (folder) " --out recovery.key\n"
                 "medveil node backup --dir " (folder) " --out today.backup\n"
-                "medveil node restore --from today.backup --dir " (folder)
+                "medveil node restore --from today.backup --recovery-key recovery.key --dir "
+                (folder)
             }
         }
     }

@@ -8,6 +8,7 @@ use medveil_client::Client;
 use medveil_commands::node_failure::IntoFailure as _;
 use medveil_engine::IdleChain;
 use medveil_ledger::Genesis;
+use medveil_node::backup::RestoreOptions;
 use medveil_node::clock::now_ms;
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::{Folder, Rules};
@@ -50,6 +51,9 @@ fn measure(
     let url = network.members()[member].url();
     let peak = |pid: Option<u32>| pid.and_then(|pid| memory(pid, "VmHWM:")).unwrap_or(0);
 
+    let key = backup.with_extension("key");
+    folder.add_recovery_key(&key).map_err(Failure::unusable)?;
+
     console.note(console.text("measuring ...", "正在测量……"));
     let saved = under_load(network, &mut senders, shape, |_| {
         folder.backup(backup).map(drop).map_err(|refusal| refusal.to_string())
@@ -59,7 +63,8 @@ fn measure(
     senders.avoid(member);
     std::fs::remove_dir_all(folder.root()).map_err(Failure::unusable)?;
     let restored = under_load(network, &mut senders, shape, |_| {
-        let height = folder.restore_backup(backup, None, now_ms());
+        let options = RestoreOptions { key: Some(&key), snapshot: None };
+        let height = folder.restore_backup(backup, options, now_ms());
         height.map(drop).map_err(|refusal| refusal.to_string())
     })?;
     network.run(member)?;

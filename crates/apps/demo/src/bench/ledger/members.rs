@@ -172,12 +172,17 @@ impl Network {
     pub fn restore(&mut self, index: usize, age: Duration) -> Result<(), Failure> {
         let folder = medveil_node::Folder::new(&self.cluster.members[index].folder);
         let backup = folder.root().with_extension("backup");
+        let key = folder.root().with_extension("recovery-key");
+        if !key.exists() {
+            folder.add_recovery_key(&key).map_err(Failure::unusable)?;
+        }
         folder.backup(&backup).map_err(Failure::unusable)?;
         std::thread::sleep(age);
         // Not killed: a transaction that only this node has would be lost with its disk.
         self.stop(index);
         std::fs::remove_dir_all(folder.root()).map_err(Failure::unusable)?;
-        folder.restore_backup(&backup, None, now_ms()).map_err(Failure::unusable)?;
+        let options = medveil_node::backup::RestoreOptions { key: Some(&key), snapshot: None };
+        folder.restore_backup(&backup, options, now_ms()).map_err(Failure::unusable)?;
         std::fs::remove_dir_all(backup).map_err(Failure::unusable)
     }
 

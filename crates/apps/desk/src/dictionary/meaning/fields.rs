@@ -142,7 +142,7 @@ pub(super) fn apply(
     }
 
     let others = dictionary.tables().iter().filter(|other| other.file != table.file);
-    let mut dictionary = Schema::new(others.cloned().chain([answered]).collect());
+    let mut dictionary = dictionary.with_tables(others.cloned().chain([answered]).collect());
     for column in columns(table) {
         let (id, key) = (format!("{}.{}", table.file, column.name), encode(&column.name));
         let rows = fields.rows(&format!("{key}."), "code").into_iter();

@@ -1,11 +1,14 @@
 //! The files that `clean-text` reads, and their names in the output.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use medveil_deid_core::study::MasterKey;
 use medveil_documents::{Container, embedded_text, json_lines};
 use medveil_platform::paths;
+use medveil_run::{input_name, note_names};
 
 use crate::failure::Failure;
 
@@ -18,6 +21,8 @@ pub(super) struct Inputs {
 
 pub(super) struct Note {
     pub(super) path: PathBuf,
+    /// Its path in the input folder.
+    pub(super) origin: PathBuf,
     /// Its path in the output.
     pub(super) name: PathBuf,
     pub(super) form: Form,
@@ -60,6 +65,22 @@ impl Inputs {
         Ok(inputs)
     }
 
+    /// Replaces the names that could identify a patient. Returns the input of each new name.
+    pub(super) fn rename(&mut self, key: &MasterKey) -> Result<BTreeMap<String, String>, Failure> {
+        let origins: Vec<PathBuf> = self.notes.iter().map(|note| note.origin.clone()).collect();
+        let names = note_names(&origins, key).map_err(Failure::invalid)?;
+        let mut renamed = BTreeMap::new();
+        for (note, mut name) in self.notes.iter_mut().zip(names) {
+            let is_new = name != input_name(&note.origin);
+            if note.name != note.origin && !name.ends_with(".txt") {
+                name.push_str(".txt");
+            }
+            renamed.extend(is_new.then(|| (name.clone(), paths::with_slashes(&note.path))));
+            note.name = name.into();
+        }
+        Ok(renamed)
+    }
+
     fn walk(&mut self, folder: &Path, below: &Path) -> io::Result<()> {
         for entry in std::fs::read_dir(folder)? {
             let entry = entry?;
@@ -96,10 +117,11 @@ impl Inputs {
             None if is_note => Form::Text,
             None => return self.skipped.push(shown),
         };
+        let origin = name.clone();
         if !is_txt && matches!(form, Form::Document(Container::Docx | Container::Pdf)) {
             name.add_extension("txt");
         }
-        self.notes.push(Note { path: path.to_owned(), name, form, in_folder });
+        self.notes.push(Note { path: path.to_owned(), origin, name, form, in_folder });
     }
 }
 

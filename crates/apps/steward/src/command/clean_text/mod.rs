@@ -10,9 +10,11 @@ use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::known_list::KnownList;
+use medveil_deid_core::study::MasterKey;
 use medveil_documents::DocumentError;
+use medveil_errors::Coded;
 use medveil_notes::{Cleaner, Decision, EnglishModel, LanguageModel, Model};
-use medveil_run::Stage;
+use medveil_run::{Loss, Stage, input_name, require_accepted};
 use serde_json::json;
 
 use self::inputs::{Inputs, Note};
@@ -28,7 +30,9 @@ use crate::failure::Failure;
 struct Summary {
     files: usize,
     skipped: Vec<String>,
-    /// Unreadable documents, with the reason.
+    /// The input of each file that has another name.
+    renamed: BTreeMap<String, String>,
+    /// The accepted losses, with their causes.
     withheld: BTreeMap<String, String>,
     /// Documents that lost images or other parts.
     incomplete: Vec<String>,
@@ -37,7 +41,10 @@ struct Summary {
 
 /// Cleans notes.
 pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
-    let Inputs { notes, skipped } = Inputs::list(&args.inputs)?;
+    let mut inputs = Inputs::list(&args.inputs)?;
+    let renamed = inputs.rename(&key(args.key.as_deref())?)?;
+    let Inputs { notes, skipped } = inputs;
+    let dictionary = super::plan_file::load_schema(args.schema.as_deref())?;
     let list = args.known.as_deref().map(|it| super::known::read(it, console)).transpose()?;
     let list = list.as_ref().map(KnownList::known);
     let cleaner = cleaner(args.caution, args.language_model)?
@@ -45,8 +52,10 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let others: Vec<&PathBuf> = args.inputs.iter().chain(&args.known).chain([&args.out]).collect();
     let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     let mut explanation = args.explain.as_deref().map(begin).transpose()?;
-    let stage = Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
-    let mut summary = Summary { skipped, ..Summary::default() };
+    let mut summary = Summary { skipped, renamed, ..Summary::default() };
+    let mut losses = Vec::new();
+    let mut stage =
+        Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
     let interrupted = crate::signals::interruptible();
     for note in &notes {
         if interrupted.load(std::sync::atomic::Ordering::Relaxed) {
@@ -68,21 +77,30 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
                 summary.incomplete.extend((omitted > 0).then_some(path));
             }
             Err(error) if note.in_folder && is_unreadable(&error) => {
-                console.note(format_args!(
-                    "{path}: {}{error}",
-                    console.text("withheld: ", "未发布：")
-                ));
+                let bytes = note.path.metadata().map_or(0, |file| file.len());
+                losses.push(Loss::of_note(input_name(&note.origin), bytes, error.to_message()));
                 summary.withheld.insert(path, error.to_string());
             }
             Err(error) => return Err(Failure::unusable(format!("`{path}`: {error}"))),
         }
     }
+    require_accepted(&losses, &dictionary)?;
+    super::left_out::print_accepted(&losses, &dictionary, console);
     if summary.files == 0 {
         return Err(Failure::unusable(console.text("no note can be read", "没有可读取的文书")));
     }
-    explanation.map(Explanation::finish).transpose()?;
+    explanation.map(|explanation| explanation.add_to(&mut stage)).transpose()?;
     stage.publish().map_err(Failure::unusable)?;
     print(&summary, args, console)
+}
+
+fn key(file: Option<&Path>) -> Result<MasterKey, Failure> {
+    if let Some(file) = file {
+        return medveil_run::key_file::read(file).map_err(Failure::invalid);
+    }
+    let mut bytes = [0; 32];
+    getrandom::fill(&mut bytes).map_err(Failure::unusable)?;
+    Ok(MasterKey::from_bytes(bytes))
 }
 
 /// Writes a cleaned note, or nothing.
@@ -106,6 +124,7 @@ fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(
             "out": args.out,
             "files": summary.files,
             "skipped": summary.skipped,
+            "renamed": summary.renamed,
             "withheld": summary.withheld,
             "incomplete": summary.incomplete,
             "removed": kinds,
@@ -115,8 +134,9 @@ fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(
     let reason = console.text("not a note, skipped", "不是文书，已跳过");
     super::left_out::print_skipped(&summary.skipped, reason, console);
     let reason = console.text(
-        "images, attachments, form fields, struck-out text or unknown content were left out",
-        "图像、附件、表单域、划去的文字或未知内容未予保留",
+        "images, attachments, form fields, struck-out or invisible text or unknown content were \
+         left out",
+        "图像、附件、表单域、划去或不可见的文字或未知内容未予保留",
     );
     super::left_out::print_skipped(&summary.incomplete, reason, console);
     let counts: Vec<String> =
@@ -126,10 +146,7 @@ fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(
         layers.iter().map(|(layer, count)| format!("{} {count}", layer.name())).collect();
     console.note(format_args!("{} {}", console.text("found by:", "识别方式："), counts.join(", ")));
     print_frequent(&summary.tally.frequent(), console);
-    console.note(console.text(
-        "file names are kept: if they name patients, rename the inputs and run again",
-        "文件名保持不变：若其中含患者姓名或标识，请先重命名输入文件再运行",
-    ));
+    print_renamed(&summary.renamed, console);
     console.note(format_args!(
         "{} {}",
         console.text(
@@ -139,6 +156,16 @@ fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(
         args.out.display()
     ));
     Ok(())
+}
+
+/// The old names may identify patients, so they are only counted.
+fn print_renamed(renamed: &BTreeMap<String, String>, console: &Console) {
+    if let count @ 1.. = renamed.len() {
+        console.note(console.say(
+            format!("files renamed, since their names may identify: {count}; --json lists them"),
+            format!("{count} 个文件的名称可能识别个人，已改名；--json 可列出对照"),
+        ));
+    }
 }
 
 /// These are words of the notes, so they must not reach a log.

@@ -6,11 +6,12 @@ use std::path::Path;
 
 use medveil_enclave::{Extract, Register, csv, memory_folder, plan};
 use medveil_run::{Released, Run, RunOptions};
+use medveil_schema::Schema;
 use medveil_words::words;
 
 use super::args::LoadArgs;
-use super::note;
 use super::plain_tables::PlainTables;
+use super::{kept_names, note};
 use crate::command::plan_file::{load_needs, load_schema};
 use crate::command::{extract_summary, job, left_out};
 use crate::console::Console;
@@ -26,9 +27,12 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     let [release, crosswalk, plain] =
         ["release", "ids.csv", "tables"].map(|name| scratch.join(name));
     let (register, _lock) = study.register()?;
-    let (released, register) = deidentify(args, register, [&release, &crosswalk], console)?;
+    let dictionary = medveil_run::name_all_tables(&load_schema(Some(&args.schema))?);
+    let (released, register) =
+        deidentify(args, (dictionary.clone(), register), [&release, &crosswalk], console)?;
     let mut plain = PlainTables::new(plain);
-    plain.dictionary = load_schema(Some(&args.schema))?;
+    plain.kept_names = kept_names::find(&study.tables()?, &released.receipt, &dictionary);
+    plain.dictionary = dictionary;
     plain.import("", &release, &released.receipt)?;
 
     let patients = patients(&crosswalk).map_err(Failure::invalid)?;
@@ -61,12 +65,12 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
 /// The pseudonyms never leave, so their key is used once and forgotten.
 fn deidentify(
     args: &LoadArgs,
-    register: Register,
+    (dictionary, register): (Schema, Register),
     [out, crosswalk]: [&Path; 2],
     console: &Console,
 ) -> Result<(Released, Register), Failure> {
     let options = RunOptions {
-        schema: Some(load_schema(Some(&args.schema))?),
+        schema: Some(dictionary),
         needs: args.needs.as_deref().map(load_needs).transpose()?,
         require_confirmed: true,
         crosswalk: Some(crosswalk.to_owned()),

@@ -2,6 +2,7 @@
 
 mod args;
 pub(crate) mod help;
+mod kept_names;
 mod layout;
 mod load;
 mod plain_tables;

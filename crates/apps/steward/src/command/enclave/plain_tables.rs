@@ -1,5 +1,6 @@
 //! Gives scripts one format, whatever the hospital has exported: comma-separated UTF-8.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::num::NonZeroUsize;
@@ -14,6 +15,7 @@ use medveil_run::Format;
 use medveil_scratch::{Content, Spool};
 use medveil_table::{Encoding, Hints, Job};
 
+use super::kept_names::stem;
 use super::layout;
 use crate::failure::Failure;
 
@@ -25,6 +27,8 @@ pub struct PlainTables {
     pub inexact: Vec<String>,
     /// The source dictionary, if it is at hand. Receipts leave out its labels.
     pub(super) dictionary: medveil_schema::Schema,
+    /// The names that the study has for some files of the release.
+    pub(super) kept_names: BTreeMap<String, String>,
 }
 
 impl PlainTables {
@@ -34,6 +38,7 @@ impl PlainTables {
             tables: Vec::new(),
             inexact: Vec::new(),
             dictionary: medveil_schema::Schema::default(),
+            kept_names: BTreeMap::new(),
         }
     }
 
@@ -62,7 +67,9 @@ impl PlainTables {
                     file.path
                 )));
             };
-            let name = self.free_name(&format!("{prefix}{}", file.path));
+            let path = self.kept_names.get(&file.path).unwrap_or(&file.path);
+            let model = &medveil_schema::Table { file: path.clone(), ..model.clone() };
+            let name = self.free_name(&format!("{prefix}{path}"));
             let source = medveil_run::released_source(&release.join(&file.path), &file.format)
                 .map_err(Failure::invalid)?;
             let header = match dialect {
@@ -100,7 +107,9 @@ impl PlainTables {
     }
 
     fn label(&self, file: &str, column: &str) -> Option<String> {
-        let table = self.dictionary.table(file)?;
+        let mut entries = self.dictionary.tables().iter();
+        let named = entries.find(|entry| entry.name.as_deref() == Some(stem(file)));
+        let table = named.or_else(|| self.dictionary.table(file))?;
         table.columns[table.position(column)?].label.clone()
     }
 

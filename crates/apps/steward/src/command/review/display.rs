@@ -38,6 +38,19 @@ pub(super) fn table(alike: &[&TableLine], console: &Console) -> String {
         patient = format!("{patient} ({})", table.examples.join(", "));
     }
     let mut rows = vec![patient + &details(&table.details, console)];
+    let name = table
+        .lasting_name
+        .iter()
+        .filter(|name| **name != table.name && !table.file.starts_with(&format!("{name}.")));
+    rows.extend(
+        name.map(|name| console.say(format!("released as {name}"), format!("发布时名为 {name}"))),
+    );
+    let layout = table.layout.settings().into_iter().map(|(name, value)| format!("{name}={value}"));
+    let layout = Vec::from_iter(layout).join(", ");
+    rows.extend(
+        (!layout.is_empty())
+            .then(|| console.say(format!("layout: {layout}"), format!("布局：{layout}"))),
+    );
     for join in &table.joins {
         let (column, candidates) = (&join.column, console.list(&join.candidates, 3));
         let matched = join.matched.map(|percent| format!(" ({percent} %)")).unwrap_or_default();

@@ -2,7 +2,9 @@
 
 mod answers;
 mod display;
+mod file;
 mod flags;
+mod losses;
 mod meaning;
 mod prompt;
 
@@ -12,7 +14,7 @@ use std::path::Path;
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded, message};
 use medveil_run::sheet::{Sheet, TableCache, Values};
-use medveil_run::{DatasetError, Request, Run, RunOptions};
+use medveil_run::{DatasetError, LayoutEditor, MergedDictionary, Request, Run, RunOptions};
 use medveil_schema::Schema;
 use serde_json::json;
 
@@ -25,10 +27,16 @@ use crate::signals::interruptible;
 
 /// Applies the answers of the command line, and shows the sheet. At a terminal it asks.
 pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
-    let dictionary = load_schema(args.schema.as_deref().filter(|file| file.exists()))?;
+    let saved = load_schema(args.schema.as_deref().filter(|file| file.exists()))?;
+    let dictionary = state_layouts(args, &saved)?;
     let mut cache = TableCache::default();
     let sheet = make_sheet(args, &dictionary, &mut cache, console)?;
-    let mut review = Review { args, console, dictionary, sheet, cache, is_changed: false };
+    let mut review = Review { args, console, saved, dictionary, sheet, cache };
+    if !args.layout.is_empty() {
+        // Another file may need a statement too, and stop this review.
+        review.save()?;
+    }
+    losses::settle(&mut review)?;
     let mut changes = Vec::new();
     if let Some(path) = &args.read_sheet {
         let bytes = std::fs::read(path).map_err(|error| error.to_message());
@@ -45,6 +53,8 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
         return meaning::preview(&review, patient);
     }
     let lists = [
+        &args.accept_loss,
+        &args.layout,
         &args.codes,
         &args.belongs_to,
         &args.answer,
@@ -89,10 +99,11 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
 struct Review<'a> {
     args: &'a ReviewArgs,
     console: &'a Console,
+    /// What the file had when this review last read or wrote it.
+    saved: Schema,
     dictionary: Schema,
     sheet: Sheet,
     cache: TableCache,
-    is_changed: bool,
 }
 
 impl Review<'_> {
@@ -100,16 +111,26 @@ impl Review<'_> {
     fn update(&mut self, dictionary: Schema) -> Result<(), Failure> {
         if dictionary != self.dictionary {
             self.sheet = make_sheet(self.args, &dictionary, &mut self.cache, self.console)?;
-            (self.dictionary, self.is_changed) = (dictionary, true);
+            self.dictionary = dictionary;
         }
         Ok(())
     }
 
-    fn save(&self) -> Result<(), Failure> {
-        let file = self.args.schema.as_ref().filter(|file| self.is_changed || !file.exists());
-        file.map_or(Ok(()), |file| {
-            write_new(file, self.dictionary.to_toml().as_bytes(), true, false)
-        })
+    /// Saves this review's edits into the file as it is now, which others may have changed.
+    fn save(&mut self) -> Result<(), Failure> {
+        let is_changed = self.dictionary != self.saved;
+        let Some(path) = self.args.schema.as_ref().filter(|it| is_changed || !it.exists()) else {
+            return Ok(());
+        };
+        file::update(path, |latest| {
+            let merged =
+                MergedDictionary::new(&self.saved, &latest, &self.dictionary).into_agreed();
+            self.update(merged.map_err(|error| Failure::invalid(error.located(path.display())))?)?;
+            self.saved = latest;
+            Ok(self.dictionary.clone())
+        })?;
+        self.saved = self.dictionary.clone();
+        Ok(())
     }
 
     fn write_sheet(&self, path: &Path) -> Result<(), Failure> {
@@ -140,6 +161,17 @@ impl Review<'_> {
         let bytes = bytes.map_err(|error| Failure::invalid(error.located(path.display())))?;
         write_new(path, &bytes, false, is_secret)
     }
+}
+
+/// The dictionary with the statements of `--layout`. A file may be unreadable without them.
+fn state_layouts(args: &ReviewArgs, dictionary: &Schema) -> Result<Schema, Failure> {
+    if args.layout.is_empty() {
+        return Ok(dictionary.clone());
+    }
+    medveil_run::declare_hints(args.run.hints());
+    let mut editor = LayoutEditor::new(&args.inputs, dictionary.clone());
+    args.layout.iter().try_for_each(|text| editor.state_text(text)).map_err(Failure::invalid)?;
+    Ok(editor.into_dictionary())
 }
 
 fn make_sheet(

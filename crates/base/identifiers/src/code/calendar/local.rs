@@ -103,6 +103,9 @@ impl Local {
         if is_triple(text) {
             return triple(text, order, newest);
         }
+        if let Some(bare) = without_weekday(text) {
+            return spelt(&bare, order, false, newest);
+        }
         by_signs(text, newest).or_else(|| by_month(text, newest)).or_else(|| serial(text, newest))
     }
 
@@ -138,7 +141,7 @@ impl Local {
             }
             Form::Spelt { spelling, short_year } => {
                 let start = out.len();
-                write_date(date, precision, *spelling, out);
+                write_date(date, precision, spelling.uniform(), out);
                 if *short_year && precision == Precision::Day {
                     if !(self.newest - 99..=self.newest).contains(&date.year()) {
                         return false;
@@ -226,6 +229,14 @@ fn triple(text: &str, order: Order, newest: i32) -> Option<Local> {
         4 => spelt(text, order, false, newest),
         _ => None,
     }
+}
+
+/// The text without its Chinese weekday, if it has one. A result never repeats the weekday.
+fn without_weekday(text: &str) -> Option<String> {
+    let (before, rest) = text.split_once("星期").or_else(|| text.split_once('周'))?;
+    let after = rest.strip_prefix(['一', '二', '三', '四', '五', '六', '日', '天'])?;
+    let date = before.trim_end_matches([' ', ',', '(', '（']);
+    Some([date, after.trim_start_matches([')', '）'])].concat())
 }
 
 fn spelt(text: &str, order: Order, short_year: bool, newest: i32) -> Option<Local> {
@@ -501,6 +512,8 @@ mod tests {
             ("1973年11月2日 10:11", "1973-11-02 10:11"),
             ("1973년 11월 2일", "1973-11-02"),
             ("1973. 11. 2.", "1973-11-02"),
+            ("1973-11-02 星期五", "1973-11-02"),
+            ("1973年11月2日（周五） 10:11", "1973-11-02 10:11"),
             ("昭和48年11月2日", "1973-11-02"),
             ("民國62年11月2日", "1973-11-02"),
             ("民國62年", "1973"),

@@ -2,8 +2,8 @@
 //! same spelling.
 //!
 //! Programs must be able to read a shifted column like the original. So [`Date::parse`] keeps the
-//! [`Spelling`] of a date, and its time of day unchanged. [`Parsed::write_shifted`] changes nothing
-//! else.
+//! [`Spelling`] of a date, and its time of day unchanged. [`Parsed::write_shifted`] drops only what
+//! would tell the true day: the season in a zone's offset, and a style that only some days show.
 //!
 //! Some texts are not accepted as dates, and callers then suppress the value:
 //!
@@ -36,12 +36,14 @@
 //! ```
 //!
 //! `parse` reads dates, and `local` those that need the order of their column or are written in
-//! another country's way. `time_of_day` checks the time, and `spelling` writes dates.
+//! another country's way. `time_of_day` checks the time. `spelling` writes dates, and `zone` their
+//! times.
 
 mod local;
 mod parse;
 mod spelling;
 mod time_of_day;
+mod zone;
 
 use std::fmt;
 
@@ -50,6 +52,7 @@ use serde::{Deserialize, Serialize};
 pub use local::{Local, Orders, year_of};
 pub use parse::Parsed;
 pub use spelling::{Case, DaySign, NameStyle, Padding, Spelling};
+pub use zone::write_without_season;
 
 /// A day that exists, in the years 1 to 9999. Its `Debug` shows nothing of the value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

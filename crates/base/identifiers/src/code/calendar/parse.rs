@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::spelling::{Case, DaySign, MONTHS, NameStyle, Padding, Spelling, write_date};
 use super::time_of_day::{is_compact_time, is_time};
-use super::{Date, Order, Precision};
+use super::{Date, Order, Precision, write_without_season};
 
 /// A date with its spelling. `Debug` shows only the spelling.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,7 +53,8 @@ impl fmt::Debug for Parsed<'_> {
 }
 
 impl Parsed<'_> {
-    /// Appends the date that is this number of days later, with the same spelling and time of day.
+    /// Appends the date that is this number of days later, with the same form and clock time.
+    /// Nothing else of the true day shows in it.
     /// Returns `false` and appends nothing if it is outside the years 1 to 9999.
     ///
     /// A month or a year moves by its middle day, so it changes if most of its days do.
@@ -64,8 +65,8 @@ impl Parsed<'_> {
             Precision::Year => Date { month: 7, day: 1, ..self.date },
         };
         let Some(date) = middle.shifted(days) else { return false };
-        write_date(date, self.precision, self.spelling, out);
-        out.push_str(self.time);
+        write_date(date, self.precision, self.spelling.uniform(), out);
+        write_without_season(self.time, out);
         true
     }
 
@@ -362,12 +363,12 @@ mod tests {
     }
 
     #[test]
-    fn every_spelling_survives_a_shift() {
+    fn every_form_survives_a_shift() {
         for (before, after) in [
             ("2024-01-05", "2024-02-04"),
-            ("2024/1/5", "2024/2/4"),
+            ("2024/1/5", "2024/02/04"),
             ("2024/01/05", "2024/02/04"),
-            ("2024-1-05", "2024-2-04"),
+            ("2024-1-05", "2024-02-04"),
             ("2024.01.05", "2024.02.04"),
             ("20240105", "20240204"),
             ("20240105101112", "20240204101112"),
@@ -375,7 +376,7 @@ mod tests {
             ("20240105101112.123456+0800", "20240204101112.123456+0800"),
             ("20240105T101112Z", "20240204T101112Z"),
             ("2024年1月5日", "2024年2月4日"),
-            ("2024年01月05日", "2024年02月04日"),
+            ("2024年01月05日", "2024年2月4日"),
             ("2024年1月5号", "2024年2月4号"),
             ("2024年1月5", "2024年2月4"),
             ("2024年1月5日10时11分", "2024年2月4日10时11分"),
@@ -383,21 +384,33 @@ mod tests {
             ("2024-01-05T10:11:12+08:00", "2024-02-04T10:11:12+08:00"),
             ("2024-01-05T10:11:12.345Z", "2024-02-04T10:11:12.345Z"),
             ("2024-01-05 10:11", "2024-02-04 10:11"),
-            ("2024/1/5 9:05:00", "2024/2/4 9:05:00"),
+            ("2024/1/5 9:05:00", "2024/02/04 9:05:00"),
             ("01/31/2024", "03/01/2024"),
             ("31.01.2024", "01.03.2024"),
-            ("1/31/2024 10:11 PM", "3/1/2024 10:11 PM"),
-            ("5-Jan-2024", "4-Feb-2024"),
+            ("1/31/2024 10:11 PM", "03/01/2024 10:11 PM"),
+            ("5-Jan-2024", "04-Feb-2024"),
             ("05-JAN-2024", "04-FEB-2024"),
             ("05jan2024", "04feb2024"),
-            ("5 January 2024", "4 February 2024"),
-            ("January 5, 2024", "February 4, 2024"),
+            ("5 January 2024", "4 Feb 2024"),
+            ("January 5, 2024", "Feb 4, 2024"),
             ("2024-01", "2024-02"),
             ("2024年1月", "2024年2月"),
             ("2024", "2024"),
             ("2024年", "2024年"),
         ] {
             assert_eq!(shifted(before, 30).as_deref(), Some(after), "{before}");
+        }
+    }
+
+    #[test]
+    fn the_style_of_a_shifted_date_does_not_tell_its_true_day() {
+        for (one, other, days_apart) in [
+            ("2024/9/30", "2024/10/10", 10),
+            ("2024年09月30日", "2024年10月10日", 10),
+            ("April 30, 2024", "May 10, 2024", 10),
+            ("2024-03-01T08:00:00-05:00", "2024-03-11T08:00:00-04:00", 10),
+        ] {
+            assert_eq!(shifted(one, 115 + days_apart), shifted(other, 115), "{one}");
         }
     }
 

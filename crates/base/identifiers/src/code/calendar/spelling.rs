@@ -95,6 +95,27 @@ pub enum Case {
     Lower,
 }
 
+impl Spelling {
+    /// The spelling that does not depend on the day from which it was read. `10/12/2024` shows no
+    /// padding and `May` no length, so a style that followed the value would tell its true day.
+    pub(super) fn uniform(mut self) -> Spelling {
+        const NONE: Padding = Padding { month: false, day: false };
+        match &mut self {
+            Spelling::Compact => {}
+            Spelling::YearFirst { padding, .. }
+            | Spelling::MonthFirst { padding, .. }
+            | Spelling::DayFirst { padding, .. } => *padding = Padding::BOTH,
+            Spelling::Chinese { padding, .. } => *padding = NONE,
+            Spelling::DayMonthName { separator: Some(b' '), padding, name }
+            | Spelling::MonthNameDay { padding, name, .. } => (*padding, name.long) = (NONE, false),
+            Spelling::DayMonthName { padding, name, .. } => {
+                (*padding, name.long) = (Padding::BOTH, false);
+            }
+        }
+        self
+    }
+}
+
 impl Padding {
     /// Always two digits.
     pub(super) const BOTH: Self = Self { month: true, day: true };

@@ -15,8 +15,8 @@ use medveil_table::{Csv, TableFormat};
 use super::label;
 use super::names::PartPath;
 use crate::formats::{Format, MAX_RECORD};
+use crate::intake::Scope;
 use crate::intake::entry::InputFile;
-use crate::intake::{Scope, declared};
 use crate::source::{Source, Sources, invalid};
 
 struct JoinedCsv {
@@ -28,12 +28,12 @@ struct JoinedCsv {
 
 /// One file in UTF-8 with a header, the records of all parts, and their partition keys as the last
 /// columns. Also returns its delimiter.
-pub(super) fn join(parts: &[InputFile]) -> io::Result<(Spooled, u8)> {
+pub(super) fn join(parts: &[InputFile], hints: Hints) -> io::Result<(Spooled, u8)> {
     let job = Job {
         threads: NonZeroUsize::MIN,
         memory: 0,
         max_record: MAX_RECORD,
-        hints: declared::reading().0,
+        hints,
         cancelled: &AtomicBool::new(false),
         progress: &|_| (),
     };

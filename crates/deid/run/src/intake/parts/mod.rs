@@ -18,6 +18,7 @@ use self::names::PartPath;
 use super::declared;
 use super::entry::InputFile;
 use crate::formats::Format;
+use crate::layouts::{Layouts, reading};
 use crate::source::{Source, SourceError, invalid, read_error};
 use crate::spool::SpoolFile;
 
@@ -64,10 +65,11 @@ pub(super) fn take_tables(root: &Path, entries: &mut Vec<InputFile>) -> Vec<Part
 
 impl PartFolder {
     /// Fails if a part is missing, is damaged or has other columns than the rest.
-    pub(super) fn into_source(self) -> Result<Source, SourceError> {
+    pub(super) fn into_source(self, layouts: &Layouts) -> Result<Source, SourceError> {
         let fail = |error| read_error(&self.path, error);
         let gap = complete::check(&self).map_err(invalid).map_err(fail)?;
-        let source = if self.name.ends_with(".csv") { self.of_csv() } else { self.of_parquet() };
+        let source =
+            if self.name.ends_with(".csv") { self.of_csv(layouts) } else { self.of_parquet() };
         Ok(Source { is_joined: true, missing_part: gap, ..source.map_err(fail)? })
     }
 
@@ -85,8 +87,9 @@ impl PartFolder {
         Ok(Source { parquet: Some(table), ..source })
     }
 
-    fn of_csv(&self) -> io::Result<Source> {
-        let (file, delimiter) = csv::join(&self.parts)?;
+    fn of_csv(&self, layouts: &Layouts) -> io::Result<Source> {
+        let hints = reading::hints(declared::reading().0, &layouts.layout(&self.name));
+        let (file, delimiter) = csv::join(&self.parts, hints)?;
         let size = file.size()?;
         Ok(Source {
             text: Some(SpoolFile::new(file)),

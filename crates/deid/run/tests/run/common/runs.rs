@@ -6,11 +6,15 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::detect::Language;
+use medveil_deid_core::extract::Extract;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study};
+use medveil_run::sheet::Sheet;
 use medveil_run::{
-    DatasetError, Released, Request, Rerun, RunOutcome, deidentify_and_approve, verify,
+    DatasetError, Released, Request, Rerun, Run, RunOptions, RunOutcome, deidentify_and_approve,
+    verify,
 };
+use medveil_schema::{Schema, Table};
 use medveil_table::{Hints, Job};
 
 pub const KEY: [u8; 32] = [7; 32];
@@ -25,6 +29,31 @@ pub fn job(cancelled: &AtomicBool) -> Job<'_> {
         cancelled,
         progress: &|_| (),
     }
+}
+
+/// A dictionary in which a steward has accepted the proposal for each open column, so that a draft
+/// has them. It confirms nothing.
+pub fn answering_open(plan: &Plan, inputs: &[PathBuf]) -> Schema {
+    let plan = Plan::from_json(&plan.to_json().to_string()).unwrap();
+    let run = Run::new(plan, RunOptions::default()).unwrap();
+    let request = run.request(inputs, Language::En).unwrap();
+    let sheet = Sheet::new(&request, &job(&AtomicBool::new(false))).unwrap();
+
+    let mut tables = Vec::new();
+    for (line, model) in sheet.tables.iter().zip(sheet.models()) {
+        let mut columns = model.columns.clone();
+        columns.retain(|it| sheet.entry(&line.id(&it.name)).is_some_and(|it| it.needs_answer));
+        columns.iter_mut().for_each(|column| column.reviewed = true);
+        tables.push(Table { file: line.file.clone(), columns, ..Table::default() });
+    }
+    tables.retain(|table| !table.columns.is_empty());
+    Schema::new(tables)
+}
+
+/// Like [`release`], after [`answering_open`].
+pub fn release_answered(plan: &Plan, inputs: &[PathBuf], out: &Path, job: &Job<'_>) -> Released {
+    let answers = Extract::declared(answering_open(plan, inputs));
+    release_for(plan, &study(plan, "answered").with_extract(answers), [0; 32], inputs, out, job)
 }
 
 /// The study of that name.

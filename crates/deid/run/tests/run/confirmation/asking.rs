@@ -24,7 +24,7 @@ fn details(words: &str) -> Vec<Detail> {
 fn unknown_drugs_codes_and_numbers_demand_no_answer() {
     let source = people("zq,xw,kv", |n| {
         let drug = ["Zanamivir", "Peramivir", "Tocilizumab"][n % 3];
-        format!("{drug},{},{:03}", 40 + n * 17 % 59, n * 7 % 4 * 110)
+        format!("{drug},{},{:03}", 40 + n % 19 * 17 % 59, n * 7 % 4 * 110)
     });
     assert!(source.sheet().entries().all(|entry| !entry.needs_answer));
 }

@@ -125,7 +125,11 @@ fn a_birth_stay_and_a_closing_day_give_back_the_birth() {
         let birth = day(draw(at, 2, 1000));
         format!("{},{birth},{birth},{}", sex(at), day(1400))
     });
-    let refusal = Hospital::new().describe_and_release("a", &[babies], COHORT, "").err().unwrap();
+    // A draft leaves out the closing day, until somebody has decided about it.
+    let entry = "columns = [{ name = 'followup_end_date', type = 'date', kind = 'event-date', \
+                 known-as = 'chart', confirmed-by = 'Lin' }]";
+    let refusal =
+        Hospital::new().describe_and_release("a", &[babies], COHORT, entry).err().unwrap();
     assert!(refusal.contains("babies.admit_date"), "{refusal}");
 }
 

@@ -19,7 +19,7 @@ use medveil_run::sheet::{Aspect, Choice, Edit, Sheet, SheetError};
 use medveil_run::{Rerun, Run, RunOptions, RunOutcome};
 use medveil_schema::Schema;
 
-use crate::common::runs::job;
+use crate::common::runs::{answering_open, job};
 
 const COHORT: &str = "research-cohort";
 const HARBOR: &str = "hipaa-safe-harbor";
@@ -62,11 +62,13 @@ impl Export {
     }
 
     fn run(&self) -> Run {
+        // Mere answers about open columns ask for a draft.
+        let mut entries = self.dictionary.tables().iter().flat_map(|table| &table.columns);
         let options = RunOptions {
             key: Some(self.path("key")),
             earlier: self.earlier.clone(),
             schema: Some(self.dictionary.clone()),
-            require_confirmed: !self.dictionary.tables().is_empty(),
+            require_confirmed: entries.any(|it| it.is_confirmed() || !it.reviewed),
             ..RunOptions::default()
         };
         Run::new(Plan::from_toml(&self.plan).expect("a valid plan"), options)
@@ -85,6 +87,12 @@ impl Export {
         let mut edit = sheet.edit("Lin").expect("a name");
         give(&mut edit).expect("valid answers");
         self.dictionary = edit.finish().expect("a dictionary");
+    }
+
+    /// Lets the open columns into a draft.
+    fn answer_open(&mut self) {
+        let plan = Plan::from_toml(&self.plan).expect("a valid plan");
+        self.dictionary = answering_open(&plan, &[self.path("in")]);
     }
 
     /// Confirms everything. Each answer is an id, with its choices between commas.

@@ -14,10 +14,11 @@ fn export(plan: &str, header: &str, cells: impl Fn(usize) -> String) -> Export {
 
 #[test]
 fn coordinates_leave_neither_in_a_text_nor_in_a_kept_cell() {
-    let export = export(COHORT, "note,scene", |n| match n {
+    let mut export = export(COHORT, "note,scene", |n| match n {
         7 => "\"Fell at 48.8583, 2.2944 and was brought in.\",lat 48.858".to_owned(),
         _ => format!("The pain began {n} hours ago and is better now.,{}", ["home", "work"][n % 2]),
     });
+    export.answer_open();
     export.release();
     let row = &export.rows("cases.csv")[7];
     assert!(row["note"].ends_with("was brought in."));

@@ -3,6 +3,7 @@
 use medveil_identifiers::kind::{Class, Kind};
 
 use super::{Candidate, NAMED, Reading};
+use crate::classifier::Distribution;
 use crate::classifier::words::words;
 use crate::evidence::Clue;
 use crate::model::ValueType;
@@ -221,7 +222,19 @@ fn is_serial_number(column: &Candidate<'_>, kind: Option<Kind>) -> bool {
     let has_width = |width| {
         profile.percent(|value| text::integer(value).is_some_and(|n| n.len() == width)) >= 80
     };
-    !is_quantity && !is_round && ((5..8).any(has_width) || column.within(0.0, 1e7) < 50)
+
+    // Numbers that only cluster like a measurement still tell patients apart, and so stay open.
+    let is_measured = Distribution::new(profile).is_some_and(|numbers| {
+        let rows: u64 = profile.values.entries.values().map(|(_, count)| count).sum();
+        let is_rare = rows * 3 <= profile.values.entries.len() as u64 * 4;
+        let clusters =
+            numbers.is_peaked && is_rare && !numbers.is_sorted && numbers.usual.1 < 1_000_000_000;
+        !numbers.is_assigned() && (column.names_measure() || clusters)
+    });
+    !is_quantity
+        && !is_round
+        && !is_measured
+        && ((5..8).any(has_width) || column.within(0.0, 1e7) < 50)
 }
 
 /// Whether the header names clinical content, and its values are short phrases without any

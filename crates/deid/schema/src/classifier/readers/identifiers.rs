@@ -66,6 +66,8 @@ fn fits(column: &Candidate<'_>, kind: Kind) -> bool {
                 || profile.percent(text::is_snomed) >= 90
                 || (header.is_key() || header.is_code()) && profile.rough_percent(is_sure) < 50
         }
+        // A count of contacts, with a few slips of the keyboard among it.
+        Kind::Phone if profile.percent(is_small) >= 80 => true,
         Kind::IpAddress if column.within(-1e7, 1e7) == 100 => true,
         Kind::Phone | Kind::MacAddress | Kind::IpAddress | Kind::Biometric | Kind::Url => {
             profile.all(is_everyday)

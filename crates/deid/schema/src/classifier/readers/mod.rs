@@ -96,11 +96,20 @@ impl<'a> Candidate<'a> {
     /// Whether the header says that its numbers count or measure something. Only whole words do:
     /// `county` and `account` are no `count`.
     pub(super) fn names_quantity(&self) -> bool {
-        let has = |listed: &str| match listed.is_ascii() {
-            true => self.header.words.iter().any(|word| word == listed),
-            false => self.header.joined.contains(listed),
-        };
-        super::words::words().quantity.split_whitespace().any(has)
+        self.header.has_whole(&super::words::words().quantity)
+    }
+
+    /// Whether the header names what is measured, or its unit, and no key.
+    pub(super) fn names_measure(&self) -> bool {
+        let (header, words) = (self.header, super::words::words());
+        let name = &self.profile.finding.name;
+        let unit = name.split_once(['(', '（', '[']).map(|(_, unit)| super::header(unit));
+        !header.is_key()
+            && !header.is_code()
+            && (self.names_quantity()
+                || header.has_whole(&words.measure)
+                || header.ends(&words.measure_endings)
+                || unit.is_some_and(|unit| unit.has_whole(&words.measure_units)))
     }
 
     pub(super) fn distinct(&self) -> u64 {

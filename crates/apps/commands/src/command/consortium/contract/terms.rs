@@ -50,8 +50,8 @@ pub struct TermsArgs {
     /// Needed columns or kinds, generalised last; `note-files` keeps note files
     #[arg(long, value_name = "COLUMN", value_delimiter = ',', conflicts_with = "answers")]
     pub need: Vec<String>,
-    /// Deliver no drafts: each dataset needs a confirmed source dictionary
-    #[arg(long, conflicts_with_all = ["answers", "terms"])]
+    /// Has no effect: every contract delivers only confirmed data
+    #[arg(long, hide = true)]
     pub require_confirmed: bool,
     /// Give each patient one pseudonym and one date shift in all hospitals of the study
     #[arg(long, requires = "study", conflicts_with_all = ["answers", "terms"])]
@@ -249,7 +249,7 @@ impl TermsArgs {
         if let Some(plan) = plan {
             terms.plan = plan;
         }
-        if let Some(answers) = self.answers {
+        if let Some(answers) = self.answers() {
             let patience_s = self.timeout.unwrap_or(DEFAULT_TIMEOUT_MS).div_ceil(1000).max(1);
             let rules = |preset| AnswerRules {
                 preset,
@@ -302,7 +302,13 @@ impl TermsArgs {
     /// The named plan, or else the dataset's or the template's; `None` if the terms come with
     /// theirs.
     pub(super) fn plan(&self, signer: &Signer, console: &Console) -> Result<Option<Plan>, Failure> {
-        let plan = match (&self.plan, self.template.filter(|_| self.answers.is_none())) {
+        if self.answers().is_some() && self.describes_records() {
+            return Err(Failure::unusable(console.text(
+                "this template gives only counts; to give records, name their plan with --plan",
+                "此模板只提供计数；如须提供明细数据，请用 --plan 指定方案",
+            )));
+        }
+        let plan = match (&self.plan, self.template.filter(|_| self.answers().is_none())) {
             (Some(name), _) => load_plan(name)?,
             (None, Some(_)) if self.hosted => medveil_enclave::plan::exact(),
             (None, Some(template)) => {
@@ -311,14 +317,20 @@ impl TermsArgs {
             }
             (None, None) => return Ok(None),
         };
-        let plan = if self.require_confirmed { plan.requiring_confirmed(true) } else { plan };
-        if self.require_confirmed && !plan.requires_confirmed() {
-            return Err(Failure::unusable(console.text(
-                "--require-confirmed needs a current built-in plan for tables, or a copy of one",
-                "--require-confirmed 须使用适用于表格的当前内置方案或其副本",
-            )));
-        }
         self.with_need(self.for_pooling(plan)?).map(Some)
+    }
+
+    /// The rules for answers, if recipients get those instead of records.
+    fn answers(&self) -> Option<AnswersArg> {
+        let asks_for_records = self.plan.is_some() || self.hosted;
+        let is_usual = self.template.is_some_and(Template::gives_statistics) && !asks_for_records;
+        self.answers.or(is_usual.then_some(AnswersArg::CellKey))
+    }
+
+    /// Whether an option is given that has a meaning only for records.
+    fn describes_records(&self) -> bool {
+        let changes_plan = !self.need.is_empty() || self.link || self.name_sites;
+        changes_plan || self.plan_out.is_some() || self.release.is_some()
     }
 
     /// The plan with the rules of `--link` and `--name-sites` in front. They change its digest.

@@ -320,7 +320,7 @@ pub(super) fn issue(args: &IssueArgs, console: &Console) -> Result<(), Failure> 
     if args.json {
         return console.json(&json!({
             "records": count, "skipped": skipped, "undated": undated, "tables": found.tables,
-            "out": args.out,
+            "doubted": found.doubted, "out": args.out,
         }));
     }
     let out = args.out.display();

@@ -6,6 +6,7 @@ use clap::Args;
 use medveil_custodian::credential_records::{self, Found, ReadError};
 use medveil_omop::Mapping;
 use medveil_run::temporary::PrivateFolder;
+use medveil_scratch::Storage;
 use medveil_steward::command::plan_file::load_schema;
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
@@ -86,8 +87,8 @@ pub(super) fn map(
 ) -> Result<PrivateFolder, Failure> {
     let mapping = Mapping::load(mapping).map_err(Failure::invalid)?;
     let folder = PrivateFolder::new().map_err(Failure::invalid)?;
-    let mapped =
-        medveil_omop::map(inputs, &mapping, folder.path(), job).map_err(Failure::invalid)?;
+    let mapped = medveil_omop::map(inputs, &mapping, folder.path(), &Storage::Temporary, job);
+    let mapped = mapped.map_err(Failure::invalid)?;
     for line in mapped.shares.lines() {
         console.note(line.in_language(console.language()));
     }

@@ -5,6 +5,7 @@ use std::{os::unix::fs::MetadataExt as _, path::Path};
 use medveil_errors::Language;
 use medveil_protocol::{Backup, Notice, build};
 
+use super::Saved;
 use crate::{Node, Refusal, clock::now_ms, json_file};
 
 pub(crate) const FILE: &str = "backups.json";
@@ -26,8 +27,8 @@ impl Node {
 pub(crate) fn record(
     data: &Path,
     out: &Path,
-    backup: impl FnOnce() -> Result<Option<u64>, Refusal>,
-) -> Result<Option<u64>, Refusal> {
+    backup: impl FnOnce() -> Result<Saved, Refusal>,
+) -> Result<Saved, Refusal> {
     let record = |entry: &Backup| {
         if let Err(error) = save(data, entry) {
             tracing::warn!(%error, "cannot update the backup history");
@@ -38,32 +39,37 @@ pub(crate) fn record(
         finished_ms: None,
         destination: out.display().to_string(),
         height: None,
+        has_recovery_key: false,
         failure: None,
     });
     record(&entry);
     let result = backup();
-    entry.finished_ms = Some(now_ms());
     match &result {
-        Ok(height) => entry.height = *height,
-        Err(refusal) => entry.failure = Some(failure(refusal)),
+        Ok(saved) => complete(&mut entry, saved),
+        Err(refusal) => {
+            entry.finished_ms = Some(now_ms());
+            entry.failure = Some(failure(refusal));
+        }
     }
     record(&entry);
     result
 }
 
-/// Copies the history into the data folder of the running backup to `out`. There, that backup is
-/// complete, since only a complete one can be restored.
-pub(crate) fn copy(data: &Path, to: &Path, out: &Path, height: Option<u64>) {
+/// The history file that goes into the running backup to `out`. There, that backup is complete,
+/// since only a complete one can be restored.
+pub(super) fn once_complete(data: &Path, out: &Path, saved: &Saved) -> Option<Vec<u8>> {
     let mut history = read(data).unwrap_or_default();
     let destination = out.display().to_string();
     let is_running =
         |entry: &Backup| entry.finished_ms.is_none() && entry.destination == destination;
-    let Some(at) = history.iter().position(is_running) else { return };
-    history[at].finished_ms = Some(now_ms());
-    history[at].height = height;
-    if let Err(error) = json_file::write(&to.join(FILE), FORMAT, history) {
-        tracing::warn!(%error, "cannot copy the backup history");
-    }
+    complete(history.iter_mut().find(|entry| is_running(entry))?, saved);
+    json_file::encode(FORMAT, history).ok()
+}
+
+fn complete(entry: &mut Backup, saved: &Saved) {
+    entry.finished_ms = Some(now_ms());
+    entry.height = saved.height;
+    entry.has_recovery_key = saved.stand_ins.is_none();
 }
 
 pub(crate) fn read(data: &Path) -> Result<Vec<Backup>, Refusal> {
@@ -90,6 +96,9 @@ fn failure(refusal: &Refusal) -> Notice {
     let (detail, detail_zh) = match refusal {
         Refusal::Exists { .. } => {
             ("the destination already exists".into(), "目标位置已存在".into())
+        }
+        Refusal::NoRecoveryKey { .. } => {
+            ("the node has no recovery key".into(), "节点没有恢复密钥".into())
         }
         Refusal::File { error, .. } if !error.to_string().contains('/') => {
             let zh = error.in_language(Language::Zh);
@@ -119,7 +128,7 @@ mod tests {
         let data = folder.path();
         let backup = || {
             assert!(!read(data)?[0].is_complete());
-            Ok(Some(7))
+            Ok(Saved { height: Some(7), stand_ins: None })
         };
         record(data, out, backup).unwrap();
         for _ in 0..=KEPT {

@@ -1,0 +1,74 @@
+//! A rule that selects rows decides nothing about a column, and neither does a patient's kind.
+
+use std::collections::BTreeSet;
+
+use crate::{Home, Said};
+
+const PATIENTS: usize = 90;
+
+fn birth(n: usize) -> String {
+    format!("{}-{:02}-{:02}", 1950 + n % 40, n % 12 + 1, n * 11 % 27 + 2)
+}
+
+/// The patients, and then two test patients.
+fn export() -> Home {
+    let home = Home::new();
+    std::fs::create_dir(home.path("raw")).unwrap();
+    let mut lines = vec!["patient_id,birth_date,tester,hba1c".to_owned()];
+    lines
+        .extend((0..PATIENTS).map(|n| format!("P{},{},no,6.{}", 50_100 + 37 * n, birth(n), n % 9)));
+    lines.extend([1, 2].map(|n| format!("P9900{n},1911-11-11,yes,5.0")));
+    home.write("raw/patients.csv", lines.join("\n") + "\n");
+    home
+}
+
+fn filter(column: &str, value: &str) -> String {
+    format!("[[rule]]\nmatch.column = '{column}'\naction.drop-row.values = ['{value}']\n")
+}
+
+fn confirm_and_release(home: &Home, plan: &str, answers: &str) -> Said {
+    let run = |line: String| home.ok(&Vec::from_iter(line.split_whitespace()));
+    run(format!("review raw --plan {plan} --schema d.toml --by Lin {answers} --confirm all"));
+    run(format!("deid raw --plan {plan} --schema d.toml --key k.key --study s --out out"))
+}
+
+#[test]
+fn a_filtered_column_is_treated_as_without_the_filter() {
+    let home = export();
+    let plan = home.ok(&["plan", "show", "hipaa-safe-harbor"]).stdout;
+    let first = filter("birth_date", "1911-11-11") + "[[rule]]";
+    home.write("own.toml", plan.replacen("[[rule]]", &first, 1));
+    let said = confirm_and_release(&home, "own.toml", "");
+
+    let mut years = home.column("out/patients.csv", "birth_date");
+    let mut expected = Vec::from_iter((0..PATIENTS).map(|n| birth(n)[..4].to_owned()));
+    years.sort();
+    expected.sort();
+    assert_eq!(years, expected);
+    assert!(!said.all().contains("Removed: birth_date"), "{}", said.all());
+    home.ok(&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"]);
+}
+
+#[test]
+fn a_removed_column_selects_rows_from_anywhere_in_the_plan() {
+    let home = export();
+    let plan = home.ok(&["plan", "show", "hipaa-safe-harbor"]).stdout;
+    let keep = "[[rule]]\nmatch.column = 'tester'\naction = 'keep'\n[[rule]]";
+    home.write("own.toml", plan.replacen("[[rule]]", keep, 1) + &filter("tester", "yes"));
+    confirm_and_release(&home, "own.toml", "--set patients.tester=remove");
+    assert_eq!(home.column("out/patients.csv", "tester"), vec![""; PATIENTS]);
+}
+
+#[test]
+fn patients_known_by_their_email_get_pseudonyms() {
+    let home = Home::new();
+    std::fs::create_dir(home.path("raw")).unwrap();
+    let row = |n: usize| format!("member{}@example.org,6.{}\n", n / 3, n % 7);
+    let rows = String::from_iter((0..3 * PATIENTS).map(row));
+    home.write("raw/tests.csv", format!("email,hba1c\n{rows}"));
+    confirm_and_release(&home, "hipaa-safe-harbor", "--patient tests=email");
+
+    let pseudonyms = BTreeSet::from_iter(home.column("out/tests.csv", "email"));
+    assert_eq!(pseudonyms.len(), PATIENTS);
+    assert!(pseudonyms.iter().all(|pseudonym| !pseudonym.contains('@')));
+}

@@ -1,0 +1,173 @@
+//! Rewrites the words around a replaced date that would still tell its true day: the weekday, and
+//! the zone of its time.
+
+use std::ops::Range;
+use std::sync::LazyLock;
+
+use medveil_identifiers::code::calendar::{Date, Precision};
+use medveil_identifiers::kind::Kind;
+use regex::{Captures, Match, Regex};
+
+use crate::{StandIns, Tags};
+
+/// The dates of one cleaned text.
+#[derive(Default)]
+pub(crate) struct ReplacedDates {
+    /// Where their stand-ins are, in order.
+    places: Vec<Range<usize>>,
+    /// The days by which they moved, if any became another whole date.
+    shift: Option<i32>,
+}
+
+impl ReplacedDates {
+    /// Notes that `cleaned` ends in the stand-in for a date, which begins at `start`.
+    pub(crate) fn add(&mut self, original: &str, cleaned: &str, start: usize) {
+        self.places.push(start..cleaned.len());
+        self.shift = self.shift.or_else(|| Some(day(&cleaned[start..])? - day(original)?));
+    }
+
+    /// Makes the weekdays and zones of a cleaned text agree with its dates.
+    pub(crate) fn complete(&self, cleaned: &str, chinese: bool) -> Option<String> {
+        if self.places.is_empty() || !REMAINS.is_match(cleaned) {
+            return None;
+        }
+        let rewritten = REMAINS.replace_all(cleaned, |found: &Captures<'_>| {
+            if let Some(clock) = found.name("clock").or(found.name("seconds")) {
+                // In `10:00:00-11:00:00`, it is the end of a period.
+                let goes_on = cleaned[found.get_match().end()..].starts_with(':');
+                return if goes_on { &found[0] } else { clock.as_str() }.to_owned();
+            }
+            self.weekday(cleaned, found.get_match(), chinese)
+        });
+        Some(rewritten.into_owned())
+    }
+
+    fn weekday(&self, cleaned: &str, name: Match<'_>, chinese: bool) -> String {
+        let (word, is_beside_date) = (name.as_str(), self.is_beside_date(cleaned, name));
+        let (before, after) = (&cleaned[..name.start()], &cleaned[name.end()..]);
+
+        // `Sat` may be a saturation, and `一星期三次` is a frequency.
+        let is_frequency = after.starts_with(['次', '回', '片', '粒', '针', '天'])
+            || word.starts_with("星期") && before.ends_with(['个', '一', '两']);
+        let is_certain = word.to_lowercase().ends_with("day") || word.starts_with("星期");
+        match self.shift {
+            _ if is_frequency => word.to_owned(),
+            Some(days) if is_beside_date || is_certain => moved(word, days),
+            None if is_beside_date => {
+                let mut tag = String::new();
+                Tags.write(Kind::EventDate, word, chinese, &mut tag);
+                tag
+            }
+            _ => word.to_owned(),
+        }
+    }
+
+    /// Whether only marks and a time of day stand between a word and a date.
+    fn is_beside_date(&self, cleaned: &str, word: Match<'_>) -> bool {
+        let next = self.places.partition_point(|place| place.start < word.start());
+        let before = self.places[..next].last().map(|place| place.end..word.start());
+        let after = self.places.get(next).map(|place| word.end()..place.start);
+        let mut gaps = before.into_iter().chain(after).filter_map(|gap| cleaned.get(gap));
+        gaps.any(|gap| gap.len() <= LONGEST_GAP && gap.chars().all(is_filler))
+    }
+}
+
+fn is_filler(letter: char) -> bool {
+    letter.is_ascii_digit() || " \t\u{3000},，.()（）[]:：-/".contains(letter)
+}
+
+fn day(text: &str) -> Option<i32> {
+    let parsed = Date::parse(text).filter(|parsed| parsed.precision == Precision::Day)?;
+    Some(parsed.date.day_number())
+}
+
+/// The name of the weekday that is so many days later, in the style of `word`.
+fn moved(word: &str, days: i32) -> String {
+    let later = |weekday: usize| (weekday + days.rem_euclid(7) as usize) % 7;
+    if let Some((at, last)) = word.char_indices().last().filter(|_| !word.is_ascii()) {
+        let weekday = CHINESE.iter().position(|sign| *sign == last).unwrap_or(6);
+        return format!("{}{}", &word[..at], CHINESE[later(weekday)]);
+    }
+
+    let weekday = ENGLISH.iter().position(|name| name[..3].eq_ignore_ascii_case(&word[..3]));
+    let name = ENGLISH[later(weekday.unwrap_or_default())];
+    let name = if word.to_lowercase().ends_with("day") { name } else { &name[..3] };
+    match word.contains(char::is_lowercase) {
+        true => name.to_owned(),
+        false => name.to_uppercase(),
+    }
+}
+
+/// A clock time with its zone, or the name of a weekday.
+static REMAINS: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"(?x)
+        (?<clock> [0-9]:[0-9]{2} (?: \x20? [AaPp][Mm] )? )
+            \x20? \(? (?: [ECMP][SD]T | AK[SD]T | BST | GMT | [CEW]ES?T | A[EC][SD]T | NZ[SD]T )
+            (?: [+-][0-9]{1,2} (?: :?[0-9]{2} )? )? (?-u:\b) \)?
+        | (?<seconds> :[0-9]{2}:[0-9]{2} (?: \.[0-9]+ )? )
+            \x20? [+-] [01][0-9] :? [034][05] (?-u:\b)
+        | (?-u:\b) (?i-u: (?: mon | tues | wednes | thurs | fri | satur | sun ) day
+            | mon | tues? | wed | thu (?: rs? )? | fri | sat | sun ) (?-u:\b)
+        | (?: 星期 | 礼拜 | 周 ) [一二三四五六日天]";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
+const ENGLISH: [&str; 7] =
+    ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
+const CHINESE: [char; 7] = ['一', '二', '三', '四', '五', '六', '日'];
+
+/// In bytes: enough for ` 10:30:00 (`.
+const LONGEST_GAP: usize = 12;
+
+#[cfg(test)]
+mod tests {
+    use crate::{Cleaner, Key, StandIns, Surrogates, Tags};
+
+    use super::*;
+
+    struct TenDaysLater;
+
+    impl Key for TenDaysLater {
+        fn draw(&self, _: &str, _: &str) -> [u8; 32] {
+            [0; 32]
+        }
+
+        fn shift(&self, date: &str, out: &mut String) -> bool {
+            Date::parse(date).is_some_and(|date| date.write_shifted(10, out))
+        }
+    }
+
+    fn clean(text: &str, stand_ins: &dyn StandIns) -> String {
+        let mut out = String::new();
+        Cleaner::default().clean(text, &[], stand_ins, &mut out);
+        out
+    }
+
+    #[test]
+    fn weekdays_move_with_the_dates_of_their_note() {
+        for (note, expected) in [
+            (
+                "Seen on 2024-03-05 (Tuesday), oxygen sat 95%.",
+                "Seen on 2024-03-15 (Friday), oxygen sat 95%.",
+            ),
+            ("2024年3月5日 周二入院，星期五出院。", "2024年3月15日 周五入院，星期一出院。"),
+            ("2024年3月5日起每周三次透析。", "2024年3月15日起每周三次透析。"),
+        ] {
+            assert_eq!(clean(note, &Surrogates(&TenDaysLater)), expected);
+        }
+    }
+
+    #[test]
+    fn the_weekday_of_a_hidden_date_is_hidden() {
+        assert_eq!(clean("2024年3月5日（星期二）入院。", &Tags), "[日期]（[日期]）入院。");
+    }
+
+    #[test]
+    fn no_zone_tells_the_season_of_a_shifted_date() {
+        for time in ["T10:30:00-04:00", " at 10:30 EDT", " 10:30:00 -0400", " at 10:30:00-04:00"] {
+            let cleaned = clean(&format!("Drawn 2024-07-05{time}."), &Surrogates(&TenDaysLater));
+            assert!(cleaned.contains("2024-07-15") && cleaned.contains("10:30"), "{cleaned}");
+            assert!(!cleaned.contains("-04") && !cleaned.contains("EDT"), "{cleaned}");
+        }
+    }
+}

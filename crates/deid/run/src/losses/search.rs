@@ -1,0 +1,295 @@
+//! Finds the files of an input that cannot be read.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use medveil_deid_core::delivery::DeliveryTerms;
+use medveil_deid_core::detect::Options;
+use medveil_deid_core::error::Trouble;
+use medveil_deid_core::job::Job;
+use medveil_documents::DocumentError;
+use medveil_errors::{Coded, Message, message};
+use medveil_fhir::{FhirFileError, RecordFault};
+use medveil_hl7::{Fault, FileError};
+use medveil_schema::{Schema, Table};
+use medveil_scratch::Content;
+
+use super::Loss;
+use super::names::NameSource;
+use crate::error::{DatasetError, is_malformed};
+use crate::formats::recognise::ends_in;
+use crate::formats::{Format, messages, texts};
+use crate::layouts::Layouts;
+use crate::request::Request;
+use crate::scan::{Scanned, scan_checked};
+use crate::source::{Source, SourceError, Sources, content};
+use crate::source_dictionary::series;
+use crate::temporary::PrivateFolder;
+use crate::{pipeline, prepare};
+
+/// Takes the losses that the listing has shown. `known` are the tables of the dictionary.
+pub(crate) fn take_listed(sources: &mut Sources, known: &[Table]) -> Vec<Loss> {
+    let mut losses = Vec::new();
+    for file in std::mem::take(&mut sources.unreadable) {
+        let cause = without_path(&file.error, &file.name);
+        let names = if is_document(&file.name) {
+            NameSource::Note
+        } else if ends_in(Path::new(&file.name), &[crate::intake::HEADLESS_IMAGE]) {
+            NameSource::Image
+        } else {
+            NameSource::Unknown
+        };
+        losses.push(Loss { file: file.name, bytes: file.size, cause, names });
+    }
+
+    // Many programs leave empty files. One is a loss if data were expected under its name.
+    let tables: BTreeSet<String> = known.iter().map(|table| series(&table.file)).collect();
+    let pattern = |name: &str| name.replace(char::is_numeric, "");
+    let images = sources.files.iter().flat_map(|source| source.images());
+    let images: BTreeSet<String> = images.map(|image| pattern(&image.name)).collect();
+    let mut emptied = BTreeSet::new();
+    for file in std::mem::take(&mut sources.empty) {
+        let names = if images.contains(&pattern(&file)) {
+            NameSource::Image
+        } else if is_document(&file) {
+            NameSource::Note
+        } else if crate::source::holds_data(&file) && tables.contains(&series(&file)) {
+            NameSource::Unknown
+        } else {
+            continue;
+        };
+        let cause = message!("input.empty", "the file is empty", "文件为空");
+        emptied.insert(file.clone());
+        losses.push(Loss { file, bytes: 0, cause, names });
+    }
+    sources.skipped.retain(|name| !emptied.contains(name));
+    losses
+}
+
+/// Takes the file out of `sources` that has caused `error`, if the error is a fault of that file.
+pub(crate) fn take_faulty(sources: &mut Sources, error: &DatasetError) -> Option<Loss> {
+    let mut files = sources.files.iter().enumerate();
+    let (at, cause) = files.find_map(|(at, source)| Some((at, fault(error, source)?)))?;
+    Some(Loss::of_source(&sources.files.remove(at), cause))
+}
+
+/// Reads each source, and takes out those that a run could not read.
+/// Damaged images stay among the others, since a run passes over them.
+pub(crate) fn take_probed(
+    request: &Request<'_>,
+    sources: &mut Sources,
+    job: &Job<'_>,
+) -> Result<Vec<Loss>, DatasetError> {
+    let job = &Job { progress: &|_| (), ..*job };
+    let mut losses = Vec::new();
+    for source in std::mem::take(&mut sources.files) {
+        if source.format == Format::Dicom {
+            medveil_dicom::find_damaged(source.images(), job, &mut |image, error| {
+                losses.push(Loss::of_image(image, error.to_message()));
+            })?;
+            sources.files.push(source);
+        } else if let Some(cause) = probe(request, &source, job)? {
+            losses.push(Loss::of_source(&source, cause));
+        } else {
+            sources.files.push(source);
+        }
+    }
+    Ok(losses)
+}
+
+/// Reads all inputs for the losses that a run would meet.
+///
+/// # Errors
+/// The inputs cannot be listed, or a file that is named itself cannot be read.
+pub fn find_losses(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Loss>, DatasetError> {
+    let mut sources = prepare::for_run(request, job)?;
+    let known = request.study.extract().map(|it| it.schema().tables()).unwrap_or_default();
+    let mut losses = take_listed(&mut sources, known);
+    losses.extend(take_probed(request, &mut sources, job)?);
+    Ok(losses)
+}
+
+/// The damaged images of a dataset's `sources`, and the images without a header that a PACS has
+/// left in its `folder`. Any other fault keeps a node from registering the dataset at all.
+///
+/// # Errors
+/// A file cannot be opened.
+pub fn lost_images(
+    folder: &Path,
+    sources: &[Source],
+    job: &Job<'_>,
+) -> Result<Vec<Loss>, DatasetError> {
+    let mut losses = Vec::new();
+    for source in sources.iter().filter(|source| source.format == Format::Dicom) {
+        medveil_dicom::find_damaged(source.images(), job, &mut |image, error| {
+            losses.push(Loss::of_image(image, error.to_message()));
+        })?;
+        for file in crate::discover_plain(&[folder.to_owned()])?.skipped {
+            if ends_in(Path::new(&file), &[crate::intake::HEADLESS_IMAGE]) {
+                let bytes =
+                    Content::open(folder.join(&file)).and_then(|it| it.size()).unwrap_or_default();
+                let cause = medveil_dicom::Fault::NotDicom.to_message();
+                losses.push(Loss { file, bytes, cause, names: NameSource::Image });
+            }
+        }
+    }
+    Ok(losses)
+}
+
+/// The files that a scan has read, and those that it has left out.
+#[derive(Debug)]
+pub struct ScannedInputs {
+    /// The files that were read.
+    pub sources: Vec<Source>,
+    /// The files that hold no data.
+    pub skipped: Vec<String>,
+    /// The files that cannot be read, or only in part.
+    pub unreadable: Vec<Loss>,
+}
+
+/// Scans the files that a run would release, and lists the others.
+///
+/// # Errors
+/// A fault of a file that is named itself, or the first fault if no file can be read.
+pub(crate) fn scan_readable(
+    inputs: &[PathBuf],
+    dictionary: &Schema,
+    options: Options,
+    job: &Job<'_>,
+) -> Result<(Vec<Scanned>, ScannedInputs), DatasetError> {
+    let mut found = prepare::list(inputs, Layouts::new(dictionary), job.hints.delimiter, false)?;
+    let (mut unreadable, mut first_error) = (take_listed(&mut found, dictionary.tables()), None);
+    let (mut files, mut sources) = (Vec::new(), Vec::new());
+    for source in found.files {
+        match scan_checked(&source, options, job) {
+            Ok((scanned, damaged)) => {
+                let is_lost = scanned.columns.is_empty() && damaged.len() >= source.images.len();
+                unreadable.extend(damaged.iter().map(|(name, cause)| {
+                    match source.images.binary_search_by(|image| image.name.cmp(name)) {
+                        Ok(at) => Loss::of_image(&source.images[at], cause.clone()),
+                        Err(_) => Loss::of_source(&source, cause.clone()),
+                    }
+                }));
+                if let Some((file, reason)) = damaged.into_iter().next().filter(|_| is_lost) {
+                    let error = DatasetError::Unusable { file, reason };
+                    if !source.in_folder && source.images.is_empty() {
+                        return Err(error);
+                    }
+                    first_error.get_or_insert(error);
+                } else {
+                    files.push(scanned);
+                    sources.push(source);
+                }
+            }
+            Err(error) => {
+                let Some(cause) = fault(&error, &source) else { return Err(error) };
+                unreadable.push(Loss::of_source(&source, cause));
+                first_error.get_or_insert(error);
+            }
+        }
+    }
+    match first_error {
+        Some(error) if files.is_empty() => Err(error),
+        _ => Ok((files, ScannedInputs { sources, skipped: found.skipped, unreadable })),
+    }
+}
+
+/// The reason why a file of a folder cannot be read, if there is one.
+fn probe(
+    request: &Request<'_>,
+    source: &Source,
+    job: &Job<'_>,
+) -> Result<Option<Message>, DatasetError> {
+    let file = source.path.display().to_string();
+    let checked = match source.format {
+        Format::Text => texts::check_readable(source, job).map(|()| None),
+        Format::Hl7 => {
+            let (input, letters) = (content(source)?, messages::letters(&source.job(job)));
+            medveil_hl7::first_damage(input, letters, job)
+                .map_err(|error| DatasetError::Hl7 { file: file.clone(), error })
+        }
+        _ => scan_checked(source, Options::default(), job)
+            .map(|(_, damaged)| damaged.into_iter().next().map(|(_, cause)| cause)),
+    };
+    let cause = match checked {
+        Ok(cause) => cause,
+        Err(error) => {
+            let cause = malformed(&error).map(|(_, cause)| cause.to_message());
+            Some(cause.ok_or(error)?)
+        }
+    };
+
+    // A scan is cheaper than a run, but also rejects records that a plan merely redacts. If the
+    // file alone fails for another reason, the scan's finding stands.
+    let cause = match cause {
+        Some(cause) if source.format != Format::Text => {
+            let error = run_alone(request, source, job)?;
+            error.map(|error| malformed(&error).map_or(cause, |(_, own)| own.to_message()))
+        }
+        other => other,
+    };
+    match cause {
+        Some(reason) if !source.in_folder => Err(DatasetError::Unusable { file, reason }),
+        cause => Ok(cause),
+    }
+}
+
+/// The error of a run that has only this file.
+fn run_alone(
+    request: &Request<'_>,
+    source: &Source,
+    job: &Job<'_>,
+) -> Result<Option<DatasetError>, DatasetError> {
+    let folder = PrivateFolder::new().map_err(DatasetError::TemporaryFolder)?;
+    let mut alone = Sources { files: vec![source.clone()], ..Sources::default() };
+    // One file cannot tell whom the study's withdrawals name.
+    let study = &request.study.clone().with_delivery_terms(DeliveryTerms::default());
+    let request = Request { earlier: &[], study, ..*request };
+    Ok(pipeline::run(&request, &mut alone, None, folder.path(), job).err())
+}
+
+/// The cause, if `error` says that this file of a folder is malformed.
+fn fault(error: &DatasetError, source: &Source) -> Option<Message> {
+    let (file, cause) = malformed(error)?;
+    (source.in_folder && file == source.path.to_string_lossy()).then(|| cause.to_message())
+}
+
+/// The file and its fault. Faults of the plan, questions to the user and failures of the machine
+/// do not count.
+fn malformed(error: &DatasetError) -> Option<(&str, &dyn Coded)> {
+    match error {
+        DatasetError::Table { file, error } => {
+            let is_by_plan = matches!(error.trouble, Trouble::NothingReleased);
+            (is_malformed(&error.trouble) && !is_by_plan).then_some((file, error))
+        }
+        DatasetError::File { file, error } if DocumentError::is_cause_of(error) => {
+            Some((file, error))
+        }
+        DatasetError::Fhir { file, error } => match error {
+            FhirFileError::Read(_) | FhirFileError::Write(_) | FhirFileError::Interrupted => None,
+            FhirFileError::Record { error, .. }
+                if !matches!(error.reason, RecordFault::Malformed(_)) =>
+            {
+                None
+            }
+            _ => Some((file, error)),
+        },
+        DatasetError::Hl7 { file, error } => match error {
+            FileError::Read(_) | FileError::Write(_) | FileError::Interrupted => None,
+            FileError::Message { error, .. } if matches!(error.fault, Fault::Refused(_)) => None,
+            _ => Some((file, error)),
+        },
+        _ => None,
+    }
+}
+
+fn is_document(name: &str) -> bool {
+    ends_in(Path::new(name), &["doc", "docm", "docx", "pdf", "rtf"])
+}
+
+fn without_path(error: &SourceError, name: &str) -> Message {
+    error.to_message().map(|text| {
+        let split = |colon| text.split_once(&format!("{name}{colon}"));
+        split(": ").or_else(|| split("：")).map_or(text, |(_, reason)| reason).to_owned()
+    })
+}

@@ -1,0 +1,115 @@
+//! No patient's record is ever readable in a custodian's folder, wherever the custodian is stopped.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use medveil_ledger::state::challenge::Verdict;
+use medveil_ledger::state::dataset::Dataset;
+
+use crate::challenge::audited;
+use crate::exports::accept;
+use crate::world::*;
+
+/// A patient's whole row, which no release or index repeats.
+fn planted() -> String {
+    table([7]).lines().nth(1).unwrap().to_owned()
+}
+
+/// It passes over files that disappear meanwhile.
+fn readable(folder: &Path, text: &str) -> Vec<PathBuf> {
+    let mut found = Vec::new();
+    for path in fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()) {
+        match fs::read(&path) {
+            Ok(bytes) if String::from_utf8_lossy(&bytes).contains(text) => found.push(path),
+            Ok(_) => {}
+            Err(_) => found.extend(readable(&path, text)),
+        }
+    }
+    found
+}
+
+fn copy(world: &World, version: u64) -> PathBuf {
+    world.settings().folder.join(format!("sources/{LABEL}/{version}/visits.csv"))
+}
+
+/// Ends the search, even if the test fails.
+struct SetOnDrop<'a>(&'a AtomicBool);
+
+impl Drop for SetOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+#[test]
+fn a_search_finds_no_row_while_a_source_is_copied_released_and_audited() {
+    let (world, row, is_done) = (World::new(20), planted(), AtomicBool::new(false));
+    let folder = world.settings().folder;
+    assert_eq!(readable(&world.home.path().join("data"), &row).len(), 1);
+    std::thread::scope(|scope| {
+        // What it sees at any moment is what a kill would leave.
+        scope.spawn(|| {
+            while !is_done.load(Ordering::Relaxed) {
+                assert_eq!(readable(&folder, &row), [] as [PathBuf; 0]);
+            }
+        });
+        let done = SetOnDrop(&is_done);
+        world.keeper().turn().unwrap();
+        let world = world.consenting(1..=20);
+        let request = world.granted();
+        world.keeper().turn().unwrap();
+        assert_eq!(audited(&world, request, 20).verdict, Verdict::Passed);
+        drop(done);
+    });
+}
+
+#[test]
+fn the_readable_copies_of_an_earlier_program_are_encrypted_at_the_start() {
+    let world = World::new(20);
+    world.keeper().turn().unwrap();
+
+    // Its release keeps the first version.
+    let world = world.consenting(1..=20);
+    let request = world.granted();
+    world.keeper().turn().unwrap();
+    fs::write(world.home.path().join("data/more.csv"), table(30..=31)).unwrap();
+    world.keeper().turn().unwrap();
+
+    // The two versions share this file.
+    let (folder, first) = (world.settings().folder, copy(&world, 1));
+    fs::write(&first, table(1..=20)).unwrap();
+    fs::remove_file(folder.join(format!("sources/{LABEL}.key-path"))).unwrap();
+    let shared = readable(&folder, &planted());
+    assert_eq!(shared.len(), 2);
+    let copied = || first.parent().unwrap().metadata().unwrap().modified().unwrap();
+    let before = copied();
+
+    drop(world.keeper());
+    assert_eq!(readable(&folder, &planted()), [] as [PathBuf; 0]);
+    assert_eq!(audited(&world, request, 20).verdict, Verdict::Passed);
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::MetadataExt as _;
+        let [one, other] = [0, 1].map(|at| shared[at].metadata().unwrap().ino());
+        assert_eq!((one, copied()), (other, before));
+    }
+}
+
+#[test]
+fn a_copy_under_a_lost_key_is_kept_and_the_steward_can_register_the_source_anew() {
+    let world = World::new(20);
+    world.keeper().turn().unwrap();
+
+    // The id of the key follows the mark.
+    let mut locked = fs::read(copy(&world, 1)).unwrap();
+    locked[24] ^= 1;
+    fs::write(copy(&world, 1), &locked).unwrap();
+    fs::write(world.home.path().join("data/visits.csv"), table(1..=21)).unwrap();
+    assert_eq!(world.keeper().turn().unwrap().faulty.len(), 1);
+    assert_eq!(fs::read(copy(&world, 1)).unwrap(), locked);
+
+    accept(&world);
+    assert_eq!(world.keeper().turn().unwrap().faulty, []);
+    assert_eq!(world.chain().latest::<Dataset>(&world.dataset).unwrap().version, 2);
+}
