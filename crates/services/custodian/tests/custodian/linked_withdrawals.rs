@@ -16,10 +16,13 @@ use crate::restores::deny;
 use crate::scene::DAY_MS;
 use crate::world::*;
 
-const STUDY: &str = "hospital-1/diabetes";
+pub const STUDY: &str = "hospital-1/diabetes";
+
+/// The people whom both hospitals have.
+pub const SHARED: RangeInclusive<u8> = 22..=45;
 
 /// North has the people 1 to 45, and South 22 to 70, each under numbers of its own.
-struct Scene {
+pub struct Scene {
     north: World,
     south: World,
     study: Digest,
@@ -30,7 +33,7 @@ fn at_south(person: u8) -> String {
 }
 
 impl Scene {
-    fn new() -> Self {
+    pub fn new() -> Self {
         let north = linkage::first(1..=45);
         let south = linkage::second(&north, linkage::tables(22..=70, at_south));
         let study = linkage::study(&north, "diabetes", 100);
@@ -38,18 +41,18 @@ impl Scene {
     }
 
     /// Asks both hospitals, and lets them deliver.
-    fn request(&self) -> [RequestId; 2] {
+    pub fn request(&self) -> [RequestId; 2] {
         let requests = self.sites().map(|site| linkage::requested(site, "study", self.study));
         self.settle();
         requests
     }
 
-    fn sites(&self) -> [&World; 2] {
+    pub fn sites(&self) -> [&World; 2] {
         [&self.north, &self.south]
     }
 
     /// Each turn is that of a custodian that has just been restarted.
-    fn settle(&self) {
+    pub fn settle(&self) {
         for _ in 0..3 {
             turn_beside(&self.south, &self.north);
             turn_beside(&self.north, &self.south);
@@ -57,15 +60,28 @@ impl Scene {
     }
 
     fn decide_at_south(&self, people: RangeInclusive<u8>, decision: &str, day: u8, study: &str) {
+        self.decide(1, people, decision, day, study);
+    }
+
+    /// Imports a form of each person at one of the [`sites`](Self::sites).
+    pub fn decide(
+        &self,
+        site: usize,
+        people: RangeInclusive<u8>,
+        form: &str,
+        day: u8,
+        study: &str,
+    ) {
         let row = |person| {
-            format!("{},{decision},2026-01-{day:02},health-research,{study}\n", at_south(person))
+            let number = if site == 0 { patient(person) } else { at_south(person) };
+            format!("{number},{form},2026-01-{day:02},health-research,{study}\n")
         };
         let text =
             format!("patient,decision,date,purpose,study\n{}", String::from_iter(people.map(row)));
-        import(&self.south, "forms.csv", &text).unwrap();
+        import(self.sites()[site], "forms.csv", &text).unwrap();
     }
 
-    fn order(&self, requests: [RequestId; 2]) {
+    pub fn order(&self, requests: [RequestId; 2]) {
         for project in requests {
             self.north.chain().apply_action(&key(RESEARCHER), ProjectOrder { project });
         }
@@ -74,10 +90,10 @@ impl Scene {
 }
 
 /// Those of the people of both hospitals who are not in the latest delivery.
-fn missing(world: &World, request: RequestId) -> Vec<u8> {
+pub fn missing(world: &World, request: RequestId) -> Vec<u8> {
     let rows = world.released(request, world.posted(request).unwrap().version);
     let notes = BTreeSet::from_iter(rows.iter().map(|row| row[1].clone()));
-    (22..=45).filter(|person| !notes.contains(&format!("n{person}"))).collect()
+    SHARED.into_iter().filter(|person| !notes.contains(&format!("n{person}"))).collect()
 }
 
 #[test]
@@ -175,7 +191,10 @@ fn a_withdrawal_from_a_release_of_an_earlier_version_is_passed_on() {
     assert_eq!(missing(&scene.north, north), [30]);
 }
 
-fn forget_tokens(world: &World) {
+pub fn forget_tokens(world: &World) {
     let file = world.settings().folder.join("custodian.sqlite");
-    rusqlite::Connection::open(file).unwrap().execute_batch("DROP TABLE linked_patient").unwrap();
+    rusqlite::Connection::open(file)
+        .unwrap()
+        .execute_batch("DROP TABLE IF EXISTS linked_patient")
+        .unwrap();
 }

@@ -15,6 +15,7 @@
 //! `MEDVEIL_SEEDS=0..2000` chooses other seeds than the gate's.
 
 mod hospital;
+mod linked;
 mod operations;
 mod projects;
 mod reference;
@@ -48,14 +49,19 @@ const MAX_YEARS: usize = 3;
 const RECIPIENTS: [u8; 2] = [2, 3];
 const LAST_RECIPIENT: u8 = 4;
 
-#[test]
-fn refusals_hold_through_seeded_lives() {
+/// The seeds that `MEDVEIL_SEEDS` chooses, or else those of the gate.
+fn seeds(of_gate: Range<u64>) -> Range<u64> {
     let chosen = std::env::var("MEDVEIL_SEEDS").ok().map(|text| {
         let (first, end) = text.split_once("..").expect("MEDVEIL_SEEDS is like 0..2000");
         first.parse().unwrap()..end.parse().unwrap()
     });
+    chosen.unwrap_or(of_gate)
+}
+
+#[test]
+fn refusals_hold_through_seeded_lives() {
     let (mut failed, mut seen) = (Vec::new(), BTreeMap::new());
-    for seed in chosen.unwrap_or(GATE_SEEDS) {
+    for seed in seeds(GATE_SEEDS) {
         let operations = Generator::new(seed).life(OPERATIONS);
         let mut life = Life::new();
         if catch_unwind(AssertUnwindSafe(|| life.run(&operations))).is_err() {

@@ -193,11 +193,11 @@ impl Generator {
         self.below(one_in) == 0
     }
 
-    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+    pub fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
         choices[self.below(choices.len())]
     }
 
-    fn below(&mut self, limit: usize) -> usize {
+    pub fn below(&mut self, limit: usize) -> usize {
         self.draws += 1;
         let drawn = Digest::of("model", &[&self.seed.to_be_bytes(), &self.draws.to_be_bytes()]);
         usize::from(u16::from_be_bytes([drawn.0[0], drawn.0[1]])) % limit
