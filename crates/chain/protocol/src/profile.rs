@@ -9,7 +9,7 @@ use crate::document::{InvalidDocument, check_line};
 use crate::message::messages;
 
 messages! {
-    /// The size and the period of a dataset, before consents apply.
+    /// The size and the period of a dataset, without the patients who have refused.
     #[derive(Default, PartialEq)]
     pub struct DatasetProfile {
         /// The approximate number of patients. Absent if there are few.

@@ -21,9 +21,11 @@ use crate::exports::acceptance_file;
 use crate::files::{make_private, private_file};
 use crate::keys::dataset_study;
 use crate::layout::{Layout, SchemaFile};
+use crate::ledger::Reader;
 use crate::live_source::LiveSources;
 use crate::losses::LostImages;
 use crate::persons::{self, Declaration, MappedSource, Roster};
+use crate::profile::{Refusers, profile};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::settings::{DatasetSettings, Settings};
@@ -75,32 +77,54 @@ pub struct FileContents {
 /// The reason why nothing could be released from it.
 pub fn check(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, Reason> {
     let declaration = Declaration::read(&settings.plans, dataset.label)?;
-    Ok(check_numbers(settings, dataset, &declaration, false)?.0)
+    Ok(check_numbers(settings, dataset, &declaration)?.0)
 }
 
-/// Like [`check`], with the protected figures of the dataset and of its variables.
+/// Like [`check`], with the protected figures of the dataset and of its variables. They leave out
+/// every patient who has refused any use.
 ///
 /// # Errors
-/// As [`check`], or the figures cannot be stored.
+/// As [`check`], or a refusal may be about anybody, or the figures cannot be stored.
 pub fn check_and_profile(
     settings: &Settings,
     dataset: &DatasetSettings,
+    ledger: &dyn Reader,
+    owner: OrganisationId,
 ) -> Result<Contents, Reason> {
     let declaration = Declaration::read(&settings.plans, dataset.label)?;
-    Ok(check_numbers(settings, dataset, &declaration, true)?.0)
+    let refusers = Refusers::find(settings, dataset.label, ledger, owner).map_err(to_reason)?;
+    Ok(read(settings, dataset, &declaration, Some(&refusers)).map_err(to_reason)?.0)
 }
 
-/// Like [`check`] or [`check_and_profile`], with the dataset's patients under a declaration.
+/// Like [`check`], with the dataset's patients under a declaration.
 ///
 /// # Errors
-/// As those, or the source lacks a declared column.
+/// As [`check`], or the source lacks a declared column.
 pub fn check_numbers(
     settings: &Settings,
     dataset: &DatasetSettings,
     declaration: &Declaration,
-    with_profile: bool,
 ) -> Result<(Contents, Roster), Reason> {
-    read(settings, dataset, declaration, with_profile).map_err(to_reason)
+    read(settings, dataset, declaration, None).map_err(to_reason)
+}
+
+/// Whether the custodian has registered a dataset, but has not yet indexed its patients. Until it
+/// has, refusals under their other numbers are not found.
+///
+/// # Errors
+/// The private database cannot be read.
+pub fn awaits_index(
+    settings: &Settings,
+    chain: ChainId,
+    owner: OrganisationId,
+    label: Slug,
+) -> Result<bool, CustodianError> {
+    let path = private_file(&settings.folder);
+    if !path.exists() {
+        return Ok(false);
+    }
+    let store = Store::open(&path, chain, owner)?;
+    Ok(!store.versions(label)?.is_empty() && !store.has_indexed_dataset(label)?)
 }
 
 /// Writes what a database or a server has now into a new folder, as a custodian would.
@@ -168,11 +192,12 @@ pub fn accept(settings: &Settings, label: Slug, fault: &str) -> Result<PathBuf, 
     Ok(path)
 }
 
+/// With `refusers`, it also profiles the other patients.
 fn read(
     settings: &Settings,
     dataset: &DatasetSettings,
     declaration: &Declaration,
-    with_profile: bool,
+    refusers: Option<&Refusers>,
 ) -> Result<(Contents, Roster), JobError> {
     make_private(&settings.folder)?;
     // If this process is killed, the custodian's next start removes the folder by its prefix.
@@ -239,8 +264,10 @@ fn read(
     let (mut variables, omitted_variables) =
         crate::variables::draft(&source.schema, &ids, &patient);
     let memory = settings.folder.join("profiles").join(format!("{}.json", dataset.label));
-    let profile = with_profile
-        .then(|| crate::profile::profile(&source, &of_records, &patient, &mut variables, &memory))
+    let profile = refusers
+        .map(|refusers| {
+            profile(&source, (&of_records, refusers), &patient, &mut variables, &memory)
+        })
         .transpose()?;
     let unclassified = unclassified(&source.schema, &patient);
     let roster = match source_roster {

@@ -8,7 +8,7 @@ const DESCRIPTION: &[(&str, &str)] = &[
     ("description", "涵盖的人群及数据采集方式"),
     ("description_zh", "中文简介"),
     ("period", "涵盖的年份，如 2015..2024；仍在采集时写作 2015.."),
-    ("profile", "同时公开带噪声的患者人数、常见取值和分布；统计全部患者，不论其是否授权"),
+    ("profile", "同时公开带噪声的患者人数、常见取值和分布；不计入拒绝过任何用途的患者"),
 ];
 
 const APPLICATION: &[(&str, &str)] = &[

@@ -207,6 +207,12 @@ impl Store {
         Ok(query.exists(params![label.as_str(), integer(version), fingerprint])?)
     }
 
+    /// Whether any version of a dataset was indexed.
+    pub(crate) fn has_indexed_dataset(&self, label: Slug) -> Result<bool, StoreError> {
+        let mut query = self.db.prepare_cached("SELECT 1 FROM person_source WHERE label = ?1")?;
+        Ok(query.exists([label.as_str()])?)
+    }
+
     pub(super) fn note_indexed_persons(
         &self,
         label: Slug,

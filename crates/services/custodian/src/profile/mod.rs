@@ -1,6 +1,7 @@
 //! Profiles a dataset for the catalogue: its patients, period, completeness and distributions.
 //!
 //! All members read these figures, and can keep those of earlier versions. So:
+//! - Nobody counts who has refused any use.
 //! - Every figure counts patients, has its own noise, is rounded, and is omitted if it is small.
 //!   Subtracting parts from a total therefore leaves noise.
 //! - The figures are stored, and repeated until a tenth of the patients would count differently.
@@ -8,12 +9,14 @@
 //!
 //! | module | subject |
 //! |---|---|
+//! | `refusers` | the patients who are left out |
 //! | `tally` | the patients behind each figure |
 //! | `figures` | their protected numbers |
 //! | `ranges` | the fixed grids on which numbers are counted |
 
 mod figures;
 mod ranges;
+mod refusers;
 mod tally;
 
 use std::collections::BTreeSet;
@@ -23,6 +26,7 @@ use medveil_protocol::{DatasetProfile, Variable, VariableProfile};
 use serde::{Deserialize, Serialize};
 
 use self::figures::{MIN_SHOWN, Noise};
+pub(crate) use self::refusers::Refusers;
 use self::tally::Tally;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::make_private;
@@ -33,12 +37,12 @@ use crate::source::Dataset;
 /// `memory` is the private file for this dataset's latest figures.
 pub(crate) fn profile(
     source: &Dataset,
-    patients: &RecordPatients,
+    (patients, refusers): (&RecordPatients, &Refusers),
     patient_column: &str,
     variables: &mut [Variable],
     memory: &Path,
 ) -> Result<DatasetProfile, JobError> {
-    let tally = Tally::read(source, patients, patient_column, variables)?;
+    let tally = Tally::read(source, patients, refusers, patient_column, variables)?;
     let (layout, fingerprints) = (tally.layout(variables), tally.fingerprints());
     let stored = std::fs::read(memory).ok().and_then(|json| serde_json::from_slice(&json).ok());
     let edition = match stored.filter(|stored: &Edition| stored.fits(&layout, &fingerprints)) {

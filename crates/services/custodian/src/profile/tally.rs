@@ -14,6 +14,7 @@ use medveil_schema::dates::day_of;
 use medveil_schema::variables::WithheldItems;
 
 use super::ranges::Grid;
+use super::refusers::Refusers;
 use crate::care::column::Column;
 use crate::care::restricted::is_restricted;
 use crate::layout::SchemaFile;
@@ -89,6 +90,7 @@ impl<'a> Tally<'a> {
     pub(super) fn read(
         source: &Dataset,
         patients: &'a RecordPatients,
+        refusers: &Refusers,
         patient_column: &str,
         variables: &[Variable],
     ) -> Result<Self, Reason> {
@@ -99,7 +101,9 @@ impl<'a> Tally<'a> {
         let (by_file, mut tables) = (patients.by_file(), HashMap::new());
         let names = PublicNames::new(&by_file);
         for (at, (records, file)) in source.files.iter().zip(&source.schema).enumerate() {
-            for id in patients.runs(at).filter_map(|(_, id)| id) {
+            // Only the records of patients in `tally.ids` are counted.
+            let ids = patients.runs(at).filter_map(|(_, id)| id);
+            for id in ids.filter(|id| !refusers.contains(id)) {
                 let next = tally.ids.len() as u32;
                 tally.ids.entry(id).or_insert(next);
             }

@@ -64,6 +64,21 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
+    /// Whether a handle has refused something, and its patient is unknown.
+    pub(crate) fn has_unlinked_refusal(&self) -> Result<bool, CustodianError> {
+        let (unlinked, height) = (self.store.unlinked()?, self.ledger.tip()?.height);
+        let ledger = prefetch(&self.ledger, unlinked.iter().copied())?;
+        let has_register = self.posted_register()?.is_some();
+        for handle in unlinked {
+            if has_denial(&ledger, handle, height)?
+                || has_register && !revoked(&ledger, handle, height)?.is_empty()
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Derives the handles of a dataset's patients, and links those that are unlinked.
     fn search_dataset(
         &self,

@@ -35,6 +35,11 @@ impl Reach {
         Self { dataset: Some(dataset), ..self }
     }
 
+    /// Whether it may be a refusal that concerns a dataset, whatever the use.
+    pub(super) fn may_refuse(&self, dataset: DatasetId) -> bool {
+        self.dataset.is_none_or(|own| own == dataset) && !self.doubts_only_consents
+    }
+
     /// Whether it may forbid a use of a dataset, for the patients whom it concerns.
     pub(super) fn may_deny(&self, dataset: DatasetId, rule: &Eligibility<'_>) -> bool {
         self.dataset.is_none_or(|own| own == dataset)

@@ -238,6 +238,51 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(members)
     }
 
+    /// All ids of the patients who have refused any use, or whom a hold on the dataset concerns.
+    /// It fails while a refusal may be about anybody.
+    pub(crate) fn refusing_ids(&self, dataset: DatasetId) -> Result<BTreeSet<String>, JobError> {
+        let held = |name: &str| Err(Reason::Held { name: name.to_owned() }.into());
+        if self.review.has_failed {
+            return held("custodian.register_incomplete");
+        }
+        if self.has_unlinked_refusal()? {
+            return held("custodian.unlinked_denials");
+        }
+        let holds = Vec::from_iter(self.review.holds.iter().filter(|it| it.may_refuse(dataset)));
+        let is_about_anybody = holds.iter().any(|hold| hold.patients.is_empty());
+        if is_about_anybody || !self.store.lost_changes()?.is_empty() {
+            return held("custodian.unresolved_refusals");
+        }
+
+        let mut ids = self.ids_with_refusals().map_err(super::duties::hold)?;
+        ids.extend(holds.iter().flat_map(|hold| &hold.patients).cloned());
+        Ok(ids)
+    }
+
+    /// The ids on the forms and handles that refuse something now, and their persons' other ids.
+    fn ids_with_refusals(&self) -> Result<BTreeSet<String>, RegisterError> {
+        let mut ties = self.store.ties()?;
+        ties.extend(self.store.extra_ties()?);
+        let signed = self.signed_refusals(&ties)?;
+        let mut ids = BTreeSet::from_iter(signed.into_iter().map(|refusal| refusal.id));
+
+        if let Some(database) = Database::open(&self.settings.folder)? {
+            let now_ms = self.ledger.tip()?.time_ms;
+            for id in &self.review.refusers {
+                let all = database.decisions(id, self.review.batch)?;
+                let mut refusals = all.iter().filter(|it| it.kind.effect() == Effect::Deny);
+                if refusals.any(|refusal| refusal.is_in_force(&all, now_ms)) {
+                    ids.insert(id.clone());
+                }
+            }
+        }
+
+        let typed: BTreeSet<&str> = ids.iter().map(String::as_str).collect();
+        let (refusers, _) = self.find_refusers(&typed, std::iter::empty())?;
+        ids.extend(refusers.into_values().flat_map(|refuser| refuser.person.numbers));
+        Ok(ids)
+    }
+
     /// Whether a hold concerns a posted version of a release. That about a single patient cannot be
     /// suspended, only ended, so a hold must name them.
     pub(crate) fn holds_posted(

@@ -68,7 +68,7 @@ fn survey(world: &World) -> Survey {
     let settings = world.settings();
     let dataset = &settings.datasets[0];
     let declaration = Declaration::read(&settings.plans, dataset.label).unwrap();
-    let (_, roster) = check_numbers(&settings, dataset, &declaration, false).unwrap();
+    let (_, roster) = check_numbers(&settings, dataset, &declaration).unwrap();
     let owner = (world.book.chain(), world.book.organisation());
     Survey::new(&settings, owner, (dataset.label, &declaration, roster)).unwrap()
 }

@@ -3,10 +3,13 @@
 use std::fs;
 
 use medveil_custodian::source_check::{Contents, check_and_profile};
+use medveil_custodian::{Ledger as _, Reason};
 use medveil_deid_core::plan::builtin;
 use medveil_protocol::VariableProfile;
 use serde_json::json;
 
+use crate::latest_refusal::{self, import, record, row};
+use crate::restores::deny;
 use crate::world::*;
 
 /// Two visits of each patient. Nine have a rare disease, 100 have HIV, and half have a glucose.
@@ -30,9 +33,13 @@ fn hospital(file: &str, table: String) -> World {
     World::new(1).holding([(file.to_owned(), table)], builtin::text("research-cohort").unwrap())
 }
 
-fn profiled(world: &World) -> Contents {
+fn try_profile(world: &World) -> Result<Contents, Reason> {
     let settings = world.settings();
-    check_and_profile(&settings, &settings.datasets[0]).unwrap()
+    check_and_profile(&settings, &settings.datasets[0], &world.book, world.book.organisation())
+}
+
+fn profiled(world: &World) -> Contents {
+    try_profile(world).unwrap()
 }
 
 fn variable<'a>(contents: &'a Contents, name: &str) -> &'a VariableProfile {
@@ -102,4 +109,40 @@ fn tests_in_a_long_table_have_their_own_units_and_ranges() {
     ];
     assert_eq!(tests, expected);
     assert!(!json!(found.variables).to_string().contains("HIV"));
+}
+
+#[test]
+fn patients_who_have_refused_count_in_no_figure() {
+    let world = hospital("visits.csv", visits(600));
+    world.chain().adopt_newest_rules();
+    world.keeper().turn().unwrap();
+    let objections = (200..600).map(|number| row(&format!("P{number:05}"), "objection", 0));
+    record(&world, &String::from_iter(objections));
+
+    let found = profiled(&world);
+    assert!(is_about(found.profile.as_ref().unwrap().patients, 200));
+    assert!(is_about(variable(&found, "sex").with_value, 200));
+}
+
+#[test]
+fn patients_who_have_refused_online_count_in_no_figure() {
+    let mut world = World::new(120);
+    let mut keeper = world.keeper();
+    keeper.turn().unwrap();
+    for number in 1..=111 {
+        world.enrol(&mut keeper, number);
+        deny(&world, world.handles[&number], number);
+    }
+    keeper.turn().unwrap();
+
+    // No figure is shown for nine patients, whatever the noise.
+    assert_eq!(profiled(&world).profile.unwrap().patients, None);
+}
+
+#[test]
+fn a_refusal_that_may_be_about_anybody_holds_the_profile() {
+    let world = latest_refusal::hospital();
+    import(&world, "forms.csv", "patient,decision,date\nP9999,withdrawal,x\n").unwrap_err();
+    let name = "custodian.unresolved_refusals".to_owned();
+    assert_eq!(try_profile(&world).unwrap_err(), Reason::Held { name });
 }

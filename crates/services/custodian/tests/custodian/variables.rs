@@ -265,7 +265,7 @@ fn a_patient_who_is_not_one_cell_is_refused_with_the_cause() {
         let world = export.hospital();
         assert_eq!(world.keeper().turn().unwrap().faulty.len(), 1);
         let settings = world.settings();
-        let checked = check_numbers(&settings, &settings.datasets[0], &Default::default(), false);
+        let checked = check_numbers(&settings, &settings.datasets[0], &Default::default());
         assert_shows(&checked.err().unwrap().to_string(), &[cause], &[]);
     }
 }

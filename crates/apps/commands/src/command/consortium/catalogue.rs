@@ -1,12 +1,14 @@
 //! `medveil dataset describe` and `medveil dataset search`.
 
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use clap::Args;
-use medveil_custodian::source_check::{Contents, check, check_and_profile};
+use medveil_custodian::Reader as _;
+use medveil_custodian::source_check::{Contents, awaits_index, check, check_and_profile};
 use medveil_deid_core::input;
 use medveil_ledger::state::contract::{Contract, Standing};
-use medveil_ledger::{DatasetId, ObjectRef, OrganisationId};
+use medveil_ledger::{DatasetId, ObjectRef, OrganisationId, Slug};
 use medveil_protocol::document::{Content as _, Document, DocumentKind};
 use medveil_protocol::{CatalogueEntry, Description, Record, Years, paths};
 use medveil_steward::command::text_file;
@@ -15,9 +17,11 @@ use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use serde_json::json;
 
+use super::dataset_add::TIMEOUT;
 use super::documents::{self, invalid, section};
 use super::output;
 use super::references::IdOrLabel;
+use super::register::Hospital;
 use crate::node_args::NodeArgs;
 use crate::node_failure::{IntoFailure as _, refused};
 use crate::signer::{SignArgs, Signer};
@@ -40,8 +44,8 @@ pub(super) struct DescriptionArgs {
     /// The years covered, such as 2015..2024, or 2015.. if collection continues
     #[arg(long, value_name = "YEARS")]
     period: Option<Years>,
-    /// Also publish numbers of patients, common values and distributions, with noise. They count
-    /// all patients of the source, whatever their consents
+    /// Also publish numbers of patients, common values and distributions, with noise. They leave
+    /// out the patients who have refused any use
     #[arg(long)]
     pub(super) profile: bool,
 }
@@ -157,7 +161,8 @@ pub(super) fn describe(args: &DescribeArgs, console: &Console) -> Result<(), Fai
     });
     if let Some(dir) = &args.dir {
         let with_profile = args.texts.profile || description.profile.is_some() && !args.no_profile;
-        let source = read_source(dir, &entry, with_profile, console)?;
+        let node = with_profile.then_some(&args.node);
+        let source = read_source(dir, (entry.organisation, entry.label), node, console)?;
         redraft(&mut description, &source, console);
     } else if args.texts.profile {
         return Err(Failure::unusable(console.text(
@@ -300,21 +305,38 @@ fn set_unit(description: &mut Description, option: &str, console: &Console) -> R
     is_found.then_some(()).ok_or_else(|| Failure::unusable(format!("--unit {option}: {expected}")))
 }
 
-fn read_source(
+/// Reads a dataset's source. With the `ledger`, which has the refusals, it also profiles it.
+pub(super) fn read_source(
     dir: &Path,
-    entry: &CatalogueEntry,
-    with_profile: bool,
+    (owner, label): (OrganisationId, Slug),
+    ledger: Option<&NodeArgs>,
     console: &Console,
 ) -> Result<Contents, Failure> {
     let node = medveil_node::Folder::new(dir).settings();
     let node = node.map_err(|refusal| refused(&refusal, console))?;
     let settings = node.releases.unwrap_or_default().within(dir);
-    let dataset = settings.datasets.iter().find(|dataset| dataset.label == entry.label);
-    let dataset = dataset.filter(|_| node.organisation == entry.organisation).ok_or_else(|| {
+    let dataset = settings.datasets.iter().find(|dataset| dataset.label == label);
+    let dataset = dataset.filter(|_| node.organisation == owner).ok_or_else(|| {
         Failure::unusable(console.text("this node has no such source", "本节点没有该数据源"))
     })?;
-    let read = if with_profile { check_and_profile } else { check };
-    read(&settings, dataset).map_err(|reason| Failure::Refused(reason.to_string()))
+    let Some(ledger) = ledger else {
+        return check(&settings, dataset).map_err(|reason| Failure::Refused(reason.to_string()));
+    };
+
+    // A node indexes the patients of a new dataset just after it has registered it.
+    let ledger = Hospital::open(dir, &ledger.client()?, console)?.ledger;
+    let start = Instant::now();
+    while awaits_index(&settings, ledger.chain(), owner, label).map_err(Failure::unusable)? {
+        if start.elapsed() > TIMEOUT {
+            return Err(Failure::unusable(console.text(
+                "the node has not indexed the dataset's patients; see its log",
+                "节点尚未为该数据集的患者建立索引，请查看节点日志",
+            )));
+        }
+        std::thread::sleep(Duration::from_millis(200));
+    }
+    check_and_profile(&settings, dataset, &ledger, owner)
+        .map_err(|reason| Failure::Refused(reason.to_string()))
 }
 
 fn read_toml(path: &Path, console: &Console) -> Result<Description, Failure> {

@@ -22,7 +22,7 @@ use medveil_steward::failure::Failure;
 use serde::Serialize;
 use serde_json::json;
 
-use super::catalogue::{DescriptionArgs, Publication, redraft};
+use super::catalogue::{DescriptionArgs, Publication, read_source, redraft};
 use super::dataset::{HashesArg, parse_level};
 use super::dataset_numbers::{self, DeclarationArgs};
 use super::output;
@@ -138,12 +138,13 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     if declaration.issuer.is_none() {
         dataset_numbers::require_first(&registered, (chain, owner), label)?;
     }
-    let (contents, roster) = check_source(args, &settings, &declaration)?;
+    let (mut contents, roster) = check_source(args, &settings, &declaration)?;
     if let Some(mapped) = &contents.mapped {
         mapped.balance.check_accepted().map_err(Failure::refusal)?;
     }
     let survey = Survey::new(&registered, (chain, owner), (label, &declaration, roster));
     let survey = survey.map_err(failed)?;
+    let id = DatasetId::derive(chain, owner, label);
     if !args.dry_run {
         entry.patient.clone_from(&contents.patient);
         if args.key.is_none() && !dataset.key.exists() {
@@ -155,24 +156,23 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
             dataset_numbers::save(&declaration, &settings.plans, label)?;
         }
         if let Some(plan) = &plan {
-            let dataset = DatasetId::derive(chain, owner, label);
-            PlanStore::new(&settings).settle(dataset, plan).map_err(Failure::unusable)?;
+            PlanStore::new(&settings).settle(id, plan).map_err(Failure::unusable)?;
         }
         let file = folder.dataset_file(label);
         file.parent().map(std::fs::create_dir_all).transpose().map_err(Failure::unusable)?;
         write_new(&file, entry.to_toml()?.as_bytes(), false, true)?;
-        let id = DatasetId::derive(chain, owner, label);
         await_registration(&settings, (chain, owner, label), &file, console)
-            .and_then(|()| describe(id, publication, &contents, console))
             .inspect_err(|_| args.forms.note_unrecorded(console))?;
     }
     let consents = forms.map(|forms| forms.import(console));
+    // A profile must know the refusals among these forms.
+    let described = describe(args, (id, owner), publication, &mut contents, console);
     if !contents.confirmed {
         note_unconfirmed(&contents, &entry, &settings, console);
     }
     if args.json {
-        let dataset = (!args.dry_run).then(|| DatasetId::derive(chain, owner, label));
-        return print_json(dataset, &contents, &survey, consents.transpose()?.as_ref(), console);
+        let (dataset, consents) = ((!args.dry_run).then_some(id), consents.transpose()?);
+        return print_json(dataset, &contents, &survey, consents.as_ref(), console).and(described);
     }
     // A first dataset with plain numbers has nothing to be compared with.
     let is_plain = registered.datasets.is_empty() && declaration == Declaration::default();
@@ -182,7 +182,7 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
             .for_each(|it| console.wrapped(it));
     }
     print_outcome(args, owner, &contents, console)?;
-    consents.map_or(Ok(()), |report| report?.print(false, console))
+    consents.map_or(Ok(()), |report| report?.print(false, console)).and(described)
 }
 
 /// The node's settings, with this dataset in place of all others.
@@ -219,21 +219,27 @@ fn declare(args: &AddArgs, plans: &Path) -> Result<Declaration, Failure> {
 
 /// Notes the columns without a class, and publishes any description of a registered dataset.
 fn describe(
-    dataset: DatasetId,
+    args: &AddArgs,
+    (dataset, owner): (DatasetId, OrganisationId),
     publication: Option<Publication>,
-    contents: &Contents,
+    contents: &mut Contents,
     console: &Console,
 ) -> Result<(), Failure> {
+    if args.dry_run {
+        return Ok(());
+    }
     note_unmapped(contents.unclassified.values().map(Vec::len).sum(), console);
     let Some(mut publication) = publication else { return Ok(()) };
-    redraft(&mut publication.description, contents, console);
     let advice = console.text(
         "registered without a description; use `dataset describe`",
         "已登记，但说明未发布；请使用 `dataset describe`",
     );
-    let published = publication.publish(dataset, console);
-    published.inspect_err(|_| console.note(advice))?;
-    Ok(())
+    if args.texts.profile {
+        let profiled = read_source(&args.dir, (owner, args.label), Some(&args.node), console);
+        *contents = profiled.inspect_err(|_| console.note(advice))?;
+    }
+    redraft(&mut publication.description, contents, console);
+    publication.publish(dataset, console).inspect_err(|_| console.note(advice))
 }
 
 fn print_json(
@@ -319,9 +325,7 @@ fn check_source(
         settings.plans = trial.path().into();
         copy_corrections(args, &settings.plans)?;
     }
-    let with_profile = args.texts.profile && !args.dry_run;
-    check_numbers(&settings, &settings.datasets[0], declaration, with_profile)
-        .map_err(source_refusal)
+    check_numbers(&settings, &settings.datasets[0], declaration).map_err(source_refusal)
 }
 
 pub(super) fn source_refusal(reason: Reason) -> Failure {

@@ -70,8 +70,7 @@ pub(super) fn run(args: &NumbersArgs, console: &Console) -> Result<(), Failure> 
     };
     let before = Declaration::read(&settings.plans, label).map_err(source_refusal)?;
     let declaration = args.declaration.change(before.clone());
-    let (_, roster) =
-        check_numbers(&settings, dataset, &declaration, false).map_err(source_refusal)?;
+    let (_, roster) = check_numbers(&settings, dataset, &declaration).map_err(source_refusal)?;
     let survey = Survey::new(&settings, (ledger.chain(), owner), (label, &declaration, roster));
     let survey = survey.map_err(failed)?;
 
