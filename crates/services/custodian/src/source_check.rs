@@ -31,6 +31,7 @@ use crate::record_patients::RecordPatients;
 use crate::settings::{DatasetSettings, Settings};
 use crate::source::{Dataset, live};
 use crate::store::Store;
+use crate::variables::{Draft, draft};
 use crate::versions::{check_whole_files, reading, unreadable};
 
 /// What a source contains.
@@ -46,6 +47,9 @@ pub struct Contents {
     pub files: Vec<FileContents>,
     /// A draft of the variables for its description.
     pub variables: Vec<Variable>,
+    /// The tables and names of the `variables` that nobody has confirmed.
+    #[serde(skip)]
+    pub unconfirmed_variables: BTreeSet<(String, String)>,
     /// The number of columns that the draft omits, since their headers may be patient data.
     pub omitted_variables: usize,
     /// The columns without a data class, by file. Only a grant of every class covers them.
@@ -261,8 +265,7 @@ fn read(
     if patients == 0 {
         return Err(Reason::Source { fault: "no record names a patient".into() }.into());
     }
-    let (mut variables, omitted_variables) =
-        crate::variables::draft(&source.schema, &ids, &patient);
+    let Draft { mut variables, unconfirmed, omitted } = draft(&source.schema, &ids, &patient);
     let memory = settings.folder.join("profiles").join(format!("{}.json", dataset.label));
     let profile = refusers
         .map(|refusers| {
@@ -280,7 +283,9 @@ fn read(
         patients,
         patient,
         variables,
-        omitted_variables,
+        // Mapped tables have the names of the common model.
+        unconfirmed_variables: if mapping.is_some() { BTreeSet::new() } else { unconfirmed },
+        omitted_variables: omitted,
         unclassified,
         mapped,
         profile,

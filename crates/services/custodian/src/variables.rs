@@ -12,14 +12,20 @@ use medveil_schema::table_name;
 use crate::classes::columns::classify;
 use crate::layout::{Layout, SchemaFile};
 
-/// Returns the variables, and the number of columns left out. `ids` has the patients of each file.
-pub(crate) fn draft(
-    files: &[SchemaFile],
-    ids: &[Vec<Option<String>>],
-    patient: &str,
-) -> (Vec<Variable>, usize) {
+/// The variables of a dataset.
+#[derive(Default)]
+pub(crate) struct Draft {
+    pub(crate) variables: Vec<Variable>,
+    /// The tables and names of those that nobody has confirmed.
+    pub(crate) unconfirmed: BTreeSet<(String, String)>,
+    /// The number of columns left out.
+    pub(crate) omitted: usize,
+}
+
+/// `ids` has the patients of each file.
+pub(crate) fn draft(files: &[SchemaFile], ids: &[Vec<Option<String>>], patient: &str) -> Draft {
     let names = PublicNames::new(ids);
-    let (mut variables, mut seen, mut omitted) = (Vec::new(), BTreeSet::new(), 0);
+    let (mut draft, mut seen) = (Draft::default(), BTreeSet::new());
     for (file, ids) in files.iter().zip(ids) {
         let is_table = file.layout().is_some_and(Layout::is_table);
         let table = names.table(file, ids);
@@ -43,13 +49,23 @@ pub(crate) fn draft(
                 profile: None
             });
             if lacks_headers || names.is_value(name) || variable.validate().is_err() {
-                omitted += 1;
-            } else {
-                variables.push(variable);
+                draft.omitted += 1;
+                continue;
             }
+            // Other formats have the names of their standard.
+            if is_table && !is_confirmed(file, name) {
+                draft.unconfirmed.insert((table.clone(), name.to_owned()));
+            }
+            draft.variables.push(variable);
         }
     }
-    (variables, omitted)
+    draft
+}
+
+/// Whether the source dictionary has an answer for a column.
+fn is_confirmed(file: &SchemaFile, name: &str) -> bool {
+    let entry = file.confirmed.as_ref().and_then(|table| table.columns.get(table.position(name)?));
+    entry.is_some_and(|entry| !entry.awaits_confirmation())
 }
 
 /// Decides which names of files and columns may be shown outside the hospital.

@@ -3,7 +3,7 @@
 use super::Texts;
 
 const DESCRIPTION: &[(&str, &str)] = &[
-    ("title", "数据目录中的标题，全体成员可见"),
+    ("title", "数据目录中的标题；标题和已确认各列的列名对全体成员可见"),
     ("title_zh", "中文标题"),
     ("description", "涵盖的人群及数据采集方式"),
     ("description_zh", "中文简介"),

@@ -118,8 +118,9 @@ fn form(
     html! {
         p .lead { (look.say(
             "The source data is copied to your hospital's node. Other members see the title, \
-             description, table names and column names, and can apply once you offer a contract.",
-            "原始数据将复制到本院节点。其他成员可以看到标题、简介、表名和列名，\
+             description and the names of confirmed columns and their tables, and can apply once \
+             you offer a contract.",
+            "原始数据将复制到本院节点。其他成员可以看到标题、简介、已确认各列的列名及其表名，\
              待本院订立合同后即可申请使用。"
         )) }
         (caveats(look, work, scan))

@@ -56,6 +56,8 @@ fn a_draft_has_no_patient_data_from_headers_or_file_names() {
     );
     let added = net.ok("dataset add extract --label visits --dir a --title Visits @a +a");
     assert_eq!(added["contents"]["omitted_variables"], 2);
+    net.ok("dataset describe a/visits --dir a --out draft.toml @a +a");
+    net.ok("dataset describe a/visits --from draft.toml @a +a");
     let figures = |flags: &str| {
         let described = net.ok(&format!("dataset describe a/visits {flags} @a +a"));
         described["description"]["profile"].is_object()
@@ -68,6 +70,22 @@ fn a_draft_has_no_patient_data_from_headers_or_file_names() {
     let published = net.ok("dataset describe a/visits @a")["description"].to_string();
     assert!(["pulse", "kin", "GENDER"].iter().all(|name| published.contains(name)));
     assert!(!["Zhang", "P0000", "2024"].iter().any(|value| published.contains(value)));
+}
+
+#[test]
+fn a_title_publishes_only_the_names_of_confirmed_columns() {
+    let mut net = Consortium::found(&["a"]);
+    net.start(&["a"]);
+    net.extract();
+    let published = || net.ok("dataset describe a/visits @a")["description"].to_string();
+
+    let said = net.run("dataset add extract --label visits --dir a --title Visits @a +a");
+    assert!(said.stderr.contains("unconfirmed columns left out"), "{}", said.all());
+    assert!(published().contains("Visits") && !published().contains("GENDER"));
+
+    net.ok("review extract --schema a/plans/schemas/visits.toml --by Lin --confirm all");
+    net.ok("dataset describe a/visits --dir a @a +a");
+    assert!(published().contains("GENDER"));
 }
 
 #[test]
@@ -87,7 +105,7 @@ fn describe(net: &Consortium) -> String {
     let add = "dataset add extract --label visits --dir a --title <i>Diabetes --period 2015.. @a";
     net.refused(&format!("{add} +b"), "only its owner");
     let dataset = text(&net.ok(&format!("{add} +a"))["dataset"]);
-    net.ok("dataset describe a/visits --title-zh <i>糖尿病门诊 --out draft.toml @a");
+    net.ok("dataset describe a/visits --title-zh <i>糖尿病门诊 --dir a --out draft.toml @a");
     let draft = net.home.text("draft.toml").replace("\"Sex", "\"<i>Sex");
     net.home.write("typo.toml", draft.replace("label_zh", "label_cn"));
     net.refused("dataset describe a/visits --from typo.toml @a +a", "unknown field");

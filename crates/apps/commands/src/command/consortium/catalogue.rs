@@ -29,7 +29,7 @@ use crate::signer::{SignArgs, Signer};
 /// The texts of a description.
 #[derive(Args, Debug, Default, PartialEq)]
 pub(super) struct DescriptionArgs {
-    /// The title in the catalogue, which all members can read
+    /// The title in the catalogue, where all members can read it and the confirmed columns' names
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
     /// The title in Chinese
@@ -144,7 +144,14 @@ impl Publication {
         let digest = document.digest();
         documents::store(&self.signer, &[document], console)?;
         documents::bind(&self.signer, ObjectRef::dataset(dataset), digest, console)?;
-        console.note(console.text("description published to all members", "说明已向全体成员发布"));
+        console.note(if self.description.variables.is_empty() {
+            console.text("description published to all members", "说明已向全体成员发布")
+        } else {
+            console.text(
+                "description and column names published to all members",
+                "说明及列名已向全体成员发布",
+            )
+        });
         Ok(())
     }
 }
@@ -162,7 +169,11 @@ pub(super) fn describe(args: &DescribeArgs, console: &Console) -> Result<(), Fai
     if let Some(dir) = &args.dir {
         let with_profile = args.texts.profile || description.profile.is_some() && !args.no_profile;
         let node = with_profile.then_some(&args.node);
-        let source = read_source(dir, (entry.organisation, entry.label), node, console)?;
+        let mut source = read_source(dir, (entry.organisation, entry.label), node, console)?;
+        if args.out.is_some() {
+            // The steward reads this draft before anybody else does.
+            source.unconfirmed_variables.clear();
+        }
         redraft(&mut description, &source, console);
     } else if args.texts.profile {
         return Err(Failure::unusable(console.text(
@@ -238,14 +249,27 @@ pub(super) fn search(args: &SearchArgs, console: &Console) -> Result<(), Failure
     Ok(())
 }
 
-/// Replaces the variables with those of the source, but keeps their present labels and units.
+/// Replaces the variables with those of the source, but keeps their present labels and units. It
+/// adds none that nobody has confirmed, since a header may be patient data.
 pub(super) fn redraft(description: &mut Description, source: &Contents, console: &Console) {
-    let old = std::mem::replace(&mut description.variables, source.variables.clone());
-    for new in &mut description.variables {
+    let old = std::mem::take(&mut description.variables);
+    let mut unconfirmed = 0_usize;
+    for mut new in source.variables.iter().cloned() {
         if let Some(old) = old.iter().find(|old| old.table == new.table && old.name == new.name) {
             (new.label, new.label_zh) = (old.label.clone(), old.label_zh.clone());
             new.unit.clone_from(&old.unit);
+        } else if source.unconfirmed_variables.contains(&(new.table.clone(), new.name.clone())) {
+            unconfirmed += 1;
+            continue;
         }
+        description.variables.push(new);
+    }
+    if unconfirmed > 0 {
+        let text = console.text(
+            "unconfirmed columns left out of the description (see `dataset describe --out`): ",
+            "因未经确认而未写入说明的列数（见 `dataset describe --out`）：",
+        );
+        console.note(format_args!("{text}{unconfirmed}"));
     }
     description.profile.clone_from(&source.profile);
     if shorten(description) {
