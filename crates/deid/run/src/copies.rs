@@ -37,9 +37,14 @@ pub fn unlock(input: &Path) {
     let Ok(input) = std::path::absolute(input) else { return };
     let is_in_sources = |folder: &&Path| folder.parent().is_some_and(|it| it.ends_with("sources"));
     for path in input.ancestors().filter(is_in_sources).filter_map(noted_key) {
-        if let Ok(key) = key_file::read(Path::new(&path)) {
-            storage(&key);
-        }
+        load_key(Path::new(&path));
+    }
+}
+
+/// Lets this process read the copies under a key file. If that fails, reading them says so.
+pub fn load_key(key_file: &Path) {
+    if let Ok(key) = key_file::read(key_file) {
+        storage(&key);
     }
 }
 

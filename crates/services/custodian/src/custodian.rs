@@ -96,6 +96,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 crate::versions::note_beside_key(dataset, schema);
             }
         }
+        custodian.seal_private_notes()?;
         Ok(custodian)
     }
 

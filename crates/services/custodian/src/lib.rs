@@ -58,6 +58,7 @@
 //! | [`patients`] | the handles of patients on the ledger |
 //! | `persons` | the stored patient index, and the issuers of record numbers |
 //! | `grant`, `release`, `progress` | a granted request; the steps of its release; the steps done |
+//! | `private_notes` | what an audit of a release needs, but its recipient must not have |
 //! | `project` | when a delivery is due, what it changes and keeps removed; repeated requests |
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | [`register`] | consents and objections that the hospital has recorded |
@@ -143,6 +144,7 @@ mod placed;
 mod plan_store;
 mod plans;
 pub mod preview;
+mod private_notes;
 mod profile;
 mod progress;
 pub mod project;

@@ -12,7 +12,6 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::io::{BufWriter, Write as _};
 use std::path::PathBuf;
 use std::time::Instant;
 
@@ -48,7 +47,7 @@ use crate::project::continuation::mark_patient_index;
 use crate::project::removals::Removals;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
-use crate::run::{Patients, Private, Purpose, RunResult, engine, run};
+use crate::run::{Patients, Purpose, RunResult, engine, run};
 use crate::selection::Selection;
 use crate::selection::needs::with_needs;
 use crate::store::Job;
@@ -402,7 +401,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if !is_preview {
             let study = (keys.first_release(id), cohort.dataset_version);
             self.store.set_removals((id, version), study, &removals)?;
-            self.write_private(id, version, &made.private)?;
+            self.write_private(progress.dataset, (id, version), &made.private)?;
         }
         if let Some((k, register)) = k.zip(made.register.as_ref()) {
             self.store.set_frozen_labels((id, version), k, register)?;
@@ -483,33 +482,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(crate) fn leftovers(&self, id: ReleaseId, version: u64) -> [PathBuf; 3] {
         let custody = self.releases(id).join(format!("{version}.custody"));
         [self.release_folder(id, version), custody, self.private_path(id, version)]
-    }
-
-    fn private_path(&self, id: ReleaseId, version: u64) -> PathBuf {
-        self.releases(id).join(format!("{version}.private.json"))
-    }
-
-    fn write_private(
-        &self,
-        id: ReleaseId,
-        version: u64,
-        private: &Private,
-    ) -> Result<(), CustodianError> {
-        let path = self.private_path(id, version);
-        let partial = path.with_extension("partial");
-        let write = || {
-            let mut file = BufWriter::new(fs::File::create(&partial)?);
-            serde_json::to_writer(&mut file, private)?;
-            file.flush()
-        };
-        write().map_err(file_fault(&partial))?;
-        fs::rename(&partial, &path).map_err(file_fault(&path))
-    }
-
-    /// The private part of a release, which is not released.
-    pub(crate) fn read_private(&self, id: ReleaseId, version: u64) -> Result<Private, JobError> {
-        let text = fs::read(self.private_path(id, version)).map_err(|_| Reason::Destroyed)?;
-        Ok(serde_json::from_slice(&text).map_err(|error| CustodianError::Job(error.to_string()))?)
     }
 
     /// Puts the folder of a version into custody, unless it is already there. It replaces a version

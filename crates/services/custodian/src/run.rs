@@ -57,9 +57,6 @@ pub(crate) struct Private {
     /// For each released image, in the order of the new names, the number of its source record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) images: Vec<u64>,
-    /// The names of the images that the plan withheld or dropped, for the steward.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) withheld: Vec<String>,
     /// The list of known people as it was, since its file may change before an audit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) known: Option<String>,
@@ -358,9 +355,7 @@ fn note_images(images: &Records, origins: &[u64], private: &mut Private) {
     if dropped.is_empty() {
         return;
     }
-    tracing::warn!(images = dropped.len(), "images are withheld; the private notes name them");
-    let withheld = dropped.iter().filter_map(|at| images.image(given.get(*at)?));
-    private.withheld = withheld.map(|image| image.name.clone()).collect();
+    tracing::warn!(images = dropped.len(), "images are withheld; `deid` on the source names them");
     private.dropped.insert(images.name.clone(), dropped);
 }
 

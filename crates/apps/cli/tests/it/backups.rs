@@ -41,7 +41,9 @@ fn assert_lacks(trial: &Trial, release: &str, version: u64, objectors: &[u32]) {
     });
     assert_eq!(posted["value"]["figures"]["patients"], PATIENTS as usize - objectors.len());
     let notes = format!("{}/data/custodian/releases/{release}", trial.network.dir(0));
-    let notes = trial.network.home.read(&format!("{notes}/{version}.private.json"));
+    let notes = trial.network.home.path(&format!("{notes}/{version}.private.json"));
+    medveil_run::copies::load_key(&trial.network.folder(0).join("keys/data.key"));
+    let notes = medveil_scratch::read(notes).unwrap();
     let notes: Value = serde_json::from_slice(&notes).unwrap();
     let source = registry();
     let given: RecordSet = serde_json::from_value(notes["given"]["visits.csv"].clone()).unwrap();

@@ -155,8 +155,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 self.store.set_posted(id, posted.version)?;
             }
         }
-        Ok(self.store.is_posted(id, posted.version)?
-            && self.read_private(id, posted.version).is_ok())
+        Ok(self.store.is_posted(id, posted.version)? && self.has_private(id, posted.version))
     }
 
     /// The grant as it was when the patients of a release were selected.
@@ -200,7 +199,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let is_needed = !is_destroyed && self.may_be_opened(id, number)?;
         let is_project = !is_destroyed && self.is_project(grant)?;
-        if keeps_files && self.read_private(id, number).is_ok() {
+        if keeps_files && self.has_private(id, number) {
             return if is_needed { self.describe(id, number) } else { Ok(()) };
         }
 

@@ -259,7 +259,7 @@ pub fn replace(path: &Path, from: &[u8], to: &[u8]) {
 /// The private notes of a release, with the ranges of its records written out.
 fn private_notes(path: &Path) -> serde_json::Value {
     let mut notes: serde_json::Value =
-        serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        serde_json::from_slice(&medveil_scratch::read(path).unwrap()).unwrap();
     for given in notes["given"].as_object_mut().unwrap().values_mut() {
         let records: RecordSet = serde_json::from_value(given.take()).unwrap();
         *given = records.iter().collect();

@@ -104,7 +104,7 @@ fn images_of_those_who_consent_are_released_kept_and_audited() {
     let names_nobody = |bytes: &[u8]| !holds(bytes, "Brook");
     assert!(kept.iter().all(|(name, bytes)| names_nobody(name.as_bytes()) && names_nobody(bytes)));
     let private = world.release_folder(request, 1).with_file_name("1.private.json");
-    assert!(std::fs::read_to_string(private).unwrap().contains("Brook P0010/IM2"));
+    assert!(names_nobody(&medveil_scratch::read(private).unwrap()));
     let checked = passes(&world, request, 300).checked;
     assert!(checked.outside > 5 && checked.dropped > 2 && checked.run_again > 40, "{checked:?}");
 

@@ -13,6 +13,7 @@ use medveil_deid_core::receipt::{ENGINE, Receipt};
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::{Action, RequestId, Slug};
+use medveil_scratch::Seal;
 use serde_json::{Value, json};
 
 use crate::audits::without_consents;
@@ -295,7 +296,8 @@ fn a_missing_consent_convicts_under_any_engine_name() {
 fn a_difference_does_not_hide_a_missing_consent() {
     let (world, request) = without_consents(Some(OLD));
     let path = world.owners_folder(request, 1).with_file_name("1.private.json");
-    let mut private: Value = serde_json::from_str(&fs::read_to_string(&path).unwrap()).unwrap();
+    let mut private: Value =
+        serde_json::from_slice(&medveil_scratch::read(&path).unwrap()).unwrap();
     let unknown = json!([[{ "name": "unknown", "remove": true }, []]]);
     private["amendments"] = json!({ "visits.csv": { "columns": unknown, "outliving": [] } });
     fs::write(path, private.to_string()).unwrap();
@@ -438,4 +440,21 @@ fn a_project_whose_labels_are_lost_waits_for_a_copy_of_its_delivery() {
     fs::rename(&copy, &folder).unwrap();
     turns(&world);
     assert_eq!(labels(&world, request, 2), before);
+}
+
+#[test]
+fn private_notes_are_sealed_and_readable_ones_are_sealed_at_the_next_start() {
+    let world = World::new(40).consenting(1..=20);
+    let request = world.granted();
+    world.keeper().turn().unwrap();
+    let path = world.owners_folder(request, 1).with_file_name("1.private.json");
+    let is_sealed = || Seal::of(&path).unwrap() == Seal::Readable;
+    assert!(is_sealed());
+
+    let notes = medveil_scratch::read(&path).unwrap();
+    fs::write(&path, &notes).unwrap();
+    world.keeper().turn().unwrap();
+    assert!(is_sealed());
+    assert_eq!(medveil_scratch::read(&path).unwrap(), notes);
+    assert_eq!(audited(&world, request, 40).verdict, Verdict::Passed);
 }
