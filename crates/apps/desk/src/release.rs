@@ -10,7 +10,7 @@ use medveil_web::Look;
 
 use crate::{
     Desk, Visitor,
-    backend::{Deid, REFUSED_REPORT, SETTINGS, STEWARD_REPORT},
+    backend::{Deid, REFUSED_REPORT, SETTINGS, STEWARD_REPORT, library},
     draft::Draft,
     failure::FailurePage,
     files::{Item, links, list, report, send_all, send_one, send_sealed},
@@ -309,8 +309,9 @@ async fn document(
         }
         _ => return Err(gone()),
     };
-    let text = tokio::fs::read(run.path(name)).await.map_err(|_| gone())?;
-    Ok(report(text))
+    let path = run.path(name);
+    let text = library::spawn(move |_| Ok(medveil_scratch::read(path)?)).await;
+    Ok(report(text.map_err(|_| gone())?))
 }
 
 async fn file(

@@ -1,11 +1,11 @@
 //! The operations as calls of the library, with the command line's defaults.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::{fs, io};
 
 use medveil_deid_core::codes::CodeTable;
 use medveil_deid_core::decisions::Decisions;
@@ -19,7 +19,7 @@ use medveil_hl7 as hl7;
 use medveil_report::Document;
 use medveil_run::{self as dataset, DatasetError, Released, Request, Run, RunOptions};
 use medveil_schema::Schema;
-use medveil_scratch::Content;
+use medveil_scratch::{Content, Storage};
 use medveil_table::{Hints, Job};
 use medveil_words::Language;
 use serde_json::json;
@@ -112,7 +112,8 @@ pub(super) fn deidentify(
     let (run, paths) = (set_up(deid, &decisions)?, input.resolved());
     let request = run.request(&paths, deid.language).map_err(Failed::coded)?;
     let write_report = |name: &str, document: Document| {
-        fs::write(deid.path(name), document.to_html(deid.language)).map(|()| document)
+        let page = document.to_html(deid.language);
+        Storage::Temporary.write(&deid.path(name), page.as_bytes()).map(|_| document)
     };
     let out = deid.path("release");
     let outcome = dataset::deidentify_and_approve(&request, &out, true, &job, &mut |_, _| Ok(()));

@@ -48,7 +48,7 @@ impl Papers {
         let folder = TempFolder::new_in(archive, ".new-", "")?;
         let release = run.join("release");
         for (source, name) in [(run, STEWARD_REPORT), (&release, REPORT), (&release, RECEIPT)] {
-            write(folder.path(), name, &fs::read(source.join(name))?)?;
+            write(folder.path(), name, &medveil_scratch::read(source.join(name))?)?;
         }
         write(folder.path(), COVER, &serde_json::to_vec_pretty(cover)?)?;
         Ok(StagedPapers { folder, target: archive.join(Self::id_of(&release)?) })

@@ -1,7 +1,8 @@
 //! Keeps uploaded files over a restart, if the steward asks for that.
 //!
 //! They are raw data, so they lie apart from the studies, which are backed up. They are encrypted
-//! under a key of their own, which lies with the work's answers and is deleted with them.
+//! under a key of their own, which lies with the work's answers and is deleted with them. Their
+//! names often identify, so they are numbered, and a sealed list has the names.
 
 use std::{
     fs,
@@ -28,7 +29,7 @@ impl KeptUpload {
         self.folder.parent().map(fs::create_dir_all).transpose()?;
         private::create_folder(&self.folder)?;
         let (storage, partial) = (self.new_key()?, self.folder.join("partial"));
-        each_file(inputs, &partial, |from, to| storage.copy(from, to).map(drop))
+        copy_numbered(inputs, &partial, &storage)
             .and_then(|()| fs::rename(&partial, self.folder.join(COMPLETE)))
             .inspect_err(|_| self.delete())
     }
@@ -42,7 +43,11 @@ impl KeptUpload {
         // Medveil 0.4 kept the files readable.
         let plain = self.folder.join("files");
         if plain.is_dir() {
-            each_file(&plain, inputs, |from, to| Storage::Temporary.copy(from, to).map(drop))?;
+            for file in files_under(&plain) {
+                let target = inputs.join(file.strip_prefix(&plain).map_err(io::Error::other)?);
+                target.parent().map(fs::create_dir_all).transpose()?;
+                Storage::Temporary.copy(&file, &target)?;
+            }
             return self.store(inputs);
         }
 
@@ -50,9 +55,13 @@ impl KeptUpload {
         files.metadata()?;
         let secret = Zeroizing::new(fs::read(&self.key)?);
         SealKey::new(secret.as_slice().try_into().map_err(io::Error::other)?);
-        each_file(&files, inputs, |from, to| {
-            fs::hard_link(from, to).or_else(|_| fs::copy(from, to).map(drop))
-        })
+        let names = medveil_scratch::read(files.join(NAMES))?;
+        for (number, name) in serde_json::from_slice::<Vec<PathBuf>>(&names)?.iter().enumerate() {
+            let (from, to) = (files.join(number.to_string()), inputs.join(name));
+            to.parent().map(fs::create_dir_all).transpose()?;
+            fs::hard_link(&from, &to).or_else(|_| fs::copy(&from, &to).map(drop))?;
+        }
+        Ok(())
     }
 
     pub(super) fn delete(&self) {
@@ -72,20 +81,18 @@ impl KeptUpload {
     }
 }
 
-fn each_file(
-    from: &Path,
-    to: &Path,
-    copy: impl Fn(&Path, &Path) -> io::Result<()>,
-) -> io::Result<()> {
-    for file in files_under(from) {
-        let target = to.join(file.strip_prefix(from).map_err(io::Error::other)?);
-        target.parent().map(fs::create_dir_all).transpose()?;
-        copy(&file, &target)?;
+fn copy_numbered(from: &Path, to: &Path, storage: &Storage) -> io::Result<()> {
+    fs::create_dir(to)?;
+    let mut names = Vec::new();
+    for (number, file) in files_under(from).into_iter().enumerate() {
+        storage.copy(&file, &to.join(number.to_string()))?;
+        names.push(file.strip_prefix(from).map_err(io::Error::other)?.to_owned());
     }
-    Ok(())
+    storage.write(&to.join(NAMES), serde_json::to_vec(&names)?.as_slice()).map(drop)
 }
 
 const COMPLETE: &str = "sealed";
+const NAMES: &str = "names";
 
 #[cfg(test)]
 mod tests {
@@ -107,5 +114,7 @@ mod tests {
         for file in files_under(home.path()) {
             assert!(!String::from_utf8_lossy(&fs::read(file).unwrap()).contains("Brook"));
         }
+        let names = format!("{:?}", files_under(&kept.folder));
+        assert!(names.contains(NAMES) && !names.contains("a.csv"), "{names}");
     }
 }
