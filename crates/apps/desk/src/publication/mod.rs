@@ -14,7 +14,10 @@ use maud::{Markup, html};
 use medveil_web::Look;
 use serde_json::Value;
 
-use self::{classes::Unclassified, snapshot::Snapshot};
+use self::{
+    classes::Unclassified,
+    snapshot::{Snapshot, dataset_key},
+};
 use crate::{
     Desk, Visitor,
     backend::library::spawn,
@@ -264,7 +267,11 @@ async fn begin(
 fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) -> Job<Value> {
     let (options, tools) = (&visitor.desk.0.options, Arc::clone(&visitor.desk.0.tools));
     let mut arguments = words(&["dataset", "add", "--json", "--lang", visitor.say("en", "zh")]);
-    arguments.extend(description(visitor, fields));
+    let label = match fields.get("label") {
+        "" => chrono::Utc::now().format("data-%Y%m%d-%H%M%S").to_string(),
+        label => label.to_owned(),
+    };
+    arguments.extend(description(visitor, fields, &label));
     let issuer = fields.find("issuer").filter(|issuer| !issuer.is_empty());
     arguments.extend(issuer.map(|issuer| option("issuer", issuer)));
     arguments.push(option("dir", &node));
@@ -279,7 +286,9 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
     Job::tracked(Arc::clone(&snapshot.input.progress), async move {
         let folder = snapshot.input.owner.clone();
         let plan = snapshot.draft.plan()?.map(|plan| plan.text());
-        let write = spawn(move |cancelled| snapshot.write(&node.join("sources"), cancelled));
+        let key = dataset_key(&node, &label)?;
+        let (sources, sealing_key) = (node.join("sources"), key.clone());
+        let write = spawn(move |cancelled| snapshot.write(&sources, &sealing_key, cancelled));
         let (copy, schema) = write.await?;
         let schema = (!schema.tables().is_empty()).then(|| schema.to_toml());
         for (name, text) in [("schema", schema), ("plan", plan)] {
@@ -299,6 +308,8 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
             tokio::fs::write(&file, classes).await?;
             arguments.push(option("classes", file));
         }
+        // With this note, commands such as `review` can read the copy.
+        medveil_run::copies::note_key(copy.path(), &key)?;
         // From here on the node may refer to the copy, even if the command fails.
         drop(copy.keep());
         json(&tools.run(&folder.aside(), arguments).await?)
@@ -306,11 +317,7 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
 }
 
 /// The options for the catalogue entry.
-fn description(look: &Look, fields: &Fields) -> Vec<OsString> {
-    let label = match fields.get("label") {
-        "" => chrono::Utc::now().format("data-%Y%m%d-%H%M%S").to_string(),
-        label => label.to_owned(),
-    };
+fn description(look: &Look, fields: &Fields, label: &str) -> Vec<OsString> {
     let period = match (fields.get("from"), fields.get("to")) {
         ("", "") => String::new(),
         ("", year) => format!("{year}..{year}"),
@@ -318,7 +325,7 @@ fn description(look: &Look, fields: &Fields) -> Vec<OsString> {
     };
     let text = fields.get("description").replace("\r\n", "\n");
     let values = [
-        ("label", label.as_str()),
+        ("label", label),
         (look.say("title", "title-zh"), fields.get("title")),
         (look.say("title-zh", "title"), fields.get("translation")),
         (look.say("description", "description-zh"), text.as_str()),

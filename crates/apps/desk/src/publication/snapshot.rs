@@ -1,11 +1,11 @@
-//! Copies the input for a node, which needs plain files: archives are unpacked, and sheets become
-//! CSV.
+//! Copies the input for a node, which needs simple files: archives are unpacked, and sheets become
+//! CSV. The copy is sealed under the key of its dataset.
 
 use std::{
     collections::BTreeSet,
     ffi::OsStr,
     fs::{self, File},
-    io::{self, BufWriter, Write as _},
+    io::{self, Write as _},
     ops::ControlFlow,
     path::{Path, PathBuf},
     sync::{
@@ -14,14 +14,15 @@ use std::{
     },
 };
 
+use medveil_errors::message;
 use medveil_platform::{paths, private::TempFolder};
-use medveil_run::{Format, Source, require_accepted};
+use medveil_run::{Format, Source, copies, key_file, require_accepted};
 use medveil_schema::{Schema, Table, table_name};
-use medveil_scratch::Content;
+use medveil_scratch::{NewFile, Storage};
 use medveil_table::Job;
 
 use crate::{
-    backend::{Input, library::job},
+    backend::{Input, ensure_key, library::job},
     draft::Draft,
     plan::trial::csv_line,
     scan::Scan,
@@ -40,11 +41,14 @@ impl Snapshot {
     pub(super) fn write(
         &self,
         parent: &Path,
+        key: &Path,
         cancelled: &AtomicBool,
     ) -> Result<(TempFolder, Schema), Failed> {
         let losses = &self.scan.unreadable;
         require_accepted(losses, &self.draft.dictionary).map_err(|it| Failed::from_run(&it))?;
         let lost: BTreeSet<&str> = losses.iter().map(|loss| loss.file.as_str()).collect();
+        ensure_key(Path::new(""), key)?;
+        let storage = copies::storage(&key_file::read(key).map_err(Failed::coded)?);
         fs::create_dir_all(parent)?;
         let copy = TempFolder::new_in(parent, "dataset-", "")?;
         let hints = self.draft.reading.hints()?;
@@ -57,8 +61,8 @@ impl Snapshot {
                 continue;
             }
             let hidden = scanned.model.as_ref().map(|model| source.hidden_variables(model));
-            let path =
-                write_source(source, (&lost, &hidden.unwrap_or_default()), copy.path(), &job)?;
+            let hidden = hidden.unwrap_or_default();
+            let path = write_source(source, (&lost, &hidden), copy.path(), &storage, &job)?;
             self.input.progress.fetch_add(source.size, Ordering::Relaxed);
             let is_dated = date_order.is_some() && source.format == Format::Csv;
             // The scan has found the entries of a file that a later export renamed.
@@ -78,31 +82,46 @@ impl Snapshot {
     }
 }
 
+/// The key file that `dataset add` uses for a label.
+pub(super) fn dataset_key(node: &Path, label: &str) -> Result<PathBuf, Failed> {
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    if label.len() > 32 || !label.bytes().all(is_allowed) {
+        return Err(Failed::coded(message!(
+            "usage.invalid",
+            "the short name has at most 32 characters: a-z, 0-9 and hyphens",
+            "代号至多 32 个字符，只能使用小写字母、数字和连字符"
+        )));
+    }
+    Ok(node.join("keys").join(format!("dataset-{label}.key")))
+}
+
 /// Returns the path of the copy, which lacks the `lost` images and the cells of `hidden` columns.
 fn write_source(
     source: &Source,
     (lost, hidden): (&BTreeSet<&str>, &[usize]),
     folder: &Path,
+    storage: &Storage,
     job: &Job<'_>,
 ) -> Result<PathBuf, Failed> {
     if source.format == Format::Dicom {
         let images = source.images().iter().filter(|image| !lost.contains(image.name.as_str()));
         for (number, image) in images.enumerate() {
             job.check().map_err(|_| Failed::stopped())?;
-            let mut copy = File::create(folder.join(format!("{number:07}.dcm")))?;
-            io::copy(&mut Content::open(&image.path)?, &mut copy)?;
+            storage.copy(&image.path, &folder.join(format!("{number:07}.dcm")))?;
         }
         return Ok(folder.to_owned());
     }
     if source.format == Format::Csv {
         let (path, file) = create(folder, source, "csv")?;
-        return write_csv(source, hidden, file, job).map(|()| path);
+        return write_csv(source, hidden, storage.begin(file)?, job).map(|()| path);
     }
     let own = Path::new(&source.name).extension().and_then(OsStr::to_str);
     // A document keeps its container.
     let own = own.filter(|own| source.format == Format::Text && !["gz", "zst"].contains(own));
-    let (path, mut file) = create(folder, source, own.unwrap_or(source.format.facts().endings[0]))?;
+    let (path, file) = create(folder, source, own.unwrap_or(source.format.facts().endings[0]))?;
+    let mut file = storage.begin(file)?;
     io::copy(&mut source.content()?, &mut file)?;
+    file.finish()?;
     Ok(path)
 }
 
@@ -118,8 +137,13 @@ fn create(folder: &Path, source: &Source, extension: &str) -> io::Result<(PathBu
 }
 
 /// Writes a table as the desk read it, so that the node needs no reading options.
-fn write_csv(source: &Source, hidden: &[usize], file: File, job: &Job<'_>) -> Result<(), Failed> {
-    let (mut out, mut written) = (BufWriter::new(file), Ok(()));
+fn write_csv(
+    source: &Source,
+    hidden: &[usize],
+    mut out: NewFile,
+    job: &Job<'_>,
+) -> Result<(), Failed> {
+    let mut written = Ok(());
     let mut emptied: &[usize] = &[];
     let read = source.read_rows(job, &mut |row| {
         let cells =
@@ -130,5 +154,35 @@ fn write_csv(source: &Source, hidden: &[usize], file: File, job: &Job<'_>) -> Re
         if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     });
     read.map_err(Failed::coded)?;
-    Ok(written.and_then(|()| out.flush())?)
+    Ok(written.and_then(|()| out.finish()).map(drop)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_deid_core::detect::Options;
+    use medveil_table::Hints;
+
+    use super::*;
+
+    #[test]
+    fn a_published_table_is_sealed_under_the_key_of_its_dataset() {
+        let node = tempfile::tempdir().unwrap();
+        let [input, copy] = ["visits.csv", "copy"].map(|name| node.path().join(name));
+        let table = "name,age\nAda Brook,41\nBo Lind,52\n";
+        fs::write(&input, table).unwrap();
+        let (cancelled, declared) = (AtomicBool::new(false), Schema::new(Vec::new()));
+        let job = job(Hints::default(), &cancelled);
+        let scan = medveil_run::scan_extract(&[input], &declared, Options::default(), &job);
+        let sources = scan.unwrap().inputs.sources;
+
+        assert!(dataset_key(node.path(), "../visits").is_err());
+        let key = dataset_key(node.path(), "visits").unwrap();
+        fs::create_dir(node.path().join("keys")).unwrap();
+        key_file::create(&key).unwrap();
+        let storage = copies::storage(&key_file::read(&key).unwrap());
+        let path = write_source(&sources[0], (&BTreeSet::new(), &[]), &copy, &storage, &job);
+        let path = path.unwrap();
+        assert!(!String::from_utf8_lossy(&fs::read(&path).unwrap()).contains("Brook"));
+        assert!(String::from_utf8(medveil_scratch::read(path).unwrap()).unwrap().contains("Brook"));
+    }
 }

@@ -128,6 +128,8 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     let mut entry = Entry::new(args, console)?;
     let settings = with_only(&entry, settings, &args.dir, console)?;
     let dataset = &settings.datasets[0];
+    // The desk hands over a copy that is sealed under the dataset's key.
+    medveil_run::copies::load_key(&dataset.key);
     let plan = args.plan.as_deref().map(load_plan).transpose()?;
     // A mapping reads more formats, and reports for itself.
     if let (Source::Path(path), None) = (&entry.path, &args.mapping) {
