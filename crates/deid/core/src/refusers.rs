@@ -1,5 +1,7 @@
-//! The patients who have withdrawn from a study. Every format asks here before releasing a record.
+//! The patients who have withdrawn from a study, or whom its plan drops. Every format asks here
+//! before releasing a record.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use medveil_persons::register::{Exclusion, PatientKey};
@@ -11,24 +13,62 @@ use crate::cell::identity;
 pub const IS_PERSON: u64 = 1 << 63;
 
 /// It is cheap to clone, and to ask while nobody has withdrawn.
-#[derive(Clone, Debug, Default)]
-pub struct Refusers(Option<Arc<Exclusion>>);
+#[derive(Clone, Default)]
+pub struct Refusers {
+    withdrawn: Option<Arc<Exclusion>>,
+    dropped: Arc<BTreeSet<PatientKey>>,
+}
 
 impl Refusers {
     pub fn new(exclusion: Exclusion) -> Refusers {
-        Refusers((!exclusion.is_empty()).then(|| Arc::new(exclusion)))
+        let withdrawn = (!exclusion.is_empty()).then(|| Arc::new(exclusion));
+        Refusers { withdrawn, dropped: Arc::default() }
+    }
+
+    /// Also leaves out the patients whom a rule drops from a table of patients.
+    #[must_use]
+    pub fn with_dropped(self, dropped: BTreeSet<PatientKey>) -> Refusers {
+        Refusers { dropped: Arc::new(dropped), ..self }
+    }
+
+    /// Whether the records of all patients may leave.
+    #[inline]
+    pub fn is_empty(&self) -> bool {
+        self.withdrawn.is_none() && !self.has_dropped()
+    }
+
+    #[inline]
+    pub fn has_dropped(&self) -> bool {
+        !self.dropped.is_empty()
     }
 
     /// `None` if nobody has withdrawn.
     #[inline]
     pub fn exclusion(&self) -> Option<&Exclusion> {
-        self.0.as_deref()
+        self.withdrawn.as_deref()
     }
 
-    /// Whether the patient with this canonical id has withdrawn.
+    /// Whether the records of the patient with this canonical id stay behind.
     #[inline]
     pub fn contains(&self, patient: &str) -> bool {
+        self.has_withdrawn(patient) || self.is_dropped(patient)
+    }
+
+    #[inline]
+    pub fn has_withdrawn(&self, patient: &str) -> bool {
         self.exclusion().is_some_and(|all| all.has_patient(patient_key(patient), patient))
+    }
+
+    #[inline]
+    pub fn is_dropped(&self, patient: &str) -> bool {
+        self.has_dropped() && self.dropped.contains(&patient_key(patient))
+    }
+}
+
+/// Shows no keys, since a short number is easily found from its key.
+impl std::fmt::Debug for Refusers {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Refusers").finish_non_exhaustive()
     }
 }
 

@@ -156,7 +156,7 @@ impl<'a> Splicer<'a> {
     /// The entries of the resources whose patients have withdrawn, or wait for a later delivery.
     pub(crate) fn held_back(&mut self) -> Vec<usize> {
         let review = &self.work.review;
-        if review.labeller.is_none() && review.refusers.exclusion().is_none() {
+        if review.labeller.is_none() && review.refusers.is_empty() {
             return Vec::new();
         }
         let (mut entries, mut has_others) = (Vec::new(), false);

@@ -136,7 +136,7 @@ impl Executor {
             repeats: study.links_numbers(plan).then(|| Repeats::new(plan)),
             keeps_batches: !plan.shuffles()
                 && !plan.rules.iter().any(drops)
-                && study.refusers().exclusion().is_none(),
+                && study.refusers().is_empty(),
             letters,
         })
     }

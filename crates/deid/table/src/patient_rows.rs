@@ -121,7 +121,7 @@ type BlockPatients = (Vec<Option<(PatientKey, String)>>, Vec<u32>);
 
 impl LinkedTable<'_> {
     /// `None` if the block is malformed, which the release reports.
-    fn patients(&self, block: &dyn Cells) -> Option<BlockPatients> {
+    pub fn patients(&self, block: &dyn Cells) -> Option<BlockPatients> {
         let link = self.table.link().filter(|_| block.columns() == self.table.columns.len())?;
         let (values, codes) = block.dictionary(self.table.position(&link.name)?);
         let patient = |cell: &str| {

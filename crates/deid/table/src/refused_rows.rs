@@ -21,7 +21,7 @@ impl Binding {
     fn refused_rows(&self, rows: &ColumnBlock, exclusion: &Exclusion) -> Vec<bool> {
         let answer = |cell: &str| {
             let patient = self.patient_of(cell);
-            (!patient.is_empty()).then(|| self.refusers.contains(&patient))
+            (!patient.is_empty()).then(|| self.refusers.has_withdrawn(&patient))
         };
         let mut refused: Vec<Option<bool>> = match self.patient {
             Some(at) => rows.columns[at].map(answer),

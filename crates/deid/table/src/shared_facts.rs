@@ -272,6 +272,14 @@ impl SharedFacts {
                 *dropped |= self.waiting.binary_search(&patient_key(patient)).is_ok();
             }
         }
+        if let Some(at) = binding.patient.filter(|_| binding.refusers.has_dropped()) {
+            let is_dropped = |cell: &str| binding.refusers.is_dropped(&binding.patient_of(cell));
+            let follows: Vec<bool> = rows.columns[at].map(is_dropped);
+            for (dropped, follows) in done.dropped.iter_mut().zip(follows) {
+                done.followed += u64::from(follows && !*dropped);
+                *dropped |= follows;
+            }
+        }
         let people = [&self.oldest, &self.gone].iter().any(|known| !known.is_empty())
             || !self.last_noisy_rank.is_empty();
         let repeated = self.changed.of_file(terms.beside.file);

@@ -113,6 +113,15 @@ pub(crate) fn may_suppress(plan: &Plan, file: &SchemaFile, tables: usize) -> boo
     looks_at_table(plan) || tables > 1
 }
 
+/// Whether a rule may drop a patient from one of the tables, and so from all other files.
+pub(crate) fn may_drop_patients(plan: &Plan, files: &[SchemaFile]) -> bool {
+    let is_filtered = |file: &SchemaFile| {
+        let mut columns = file.model().into_iter().flat_map(|model| &model.columns);
+        columns.any(|it| plan.filters_in_table(&file.path, &it.name, it.kind).next().is_some())
+    };
+    files.len() > 1 && files.iter().any(is_filtered)
+}
+
 /// Whether the plan's treatment of a record depends on the whole table.
 pub(crate) fn looks_at_table(plan: &Plan) -> bool {
     plan.privacy.as_ref().is_some_and(|privacy| privacy.asks() && privacy.searches())

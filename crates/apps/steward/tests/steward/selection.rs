@@ -72,3 +72,52 @@ fn patients_known_by_their_email_get_pseudonyms() {
     assert_eq!(pseudonyms.len(), PATIENTS);
     assert!(pseudonyms.iter().all(|pseudonym| !pseudonym.contains('@')));
 }
+
+/// Releases the patients with two results each, under a plan that drops the test patients.
+fn release_without_testers(home: &Home) {
+    let results = |patient: String| format!("{patient},5.5\n{patient},6.5\n");
+    let ids = (0..PATIENTS).map(|n| format!("P{}", 50_100 + 37 * n)).chain(["P99001".to_owned()]);
+    home.write(
+        "raw/labs.csv",
+        format!("patient_id,glucose\n{}", String::from_iter(ids.map(results))),
+    );
+
+    let plan = home.ok(&["plan", "show", "hipaa-limited-data-set"]).stdout;
+    home.write("own.toml", plan.replacen("[[rule]]", &(filter("tester", "yes") + "[[rule]]"), 1));
+    home.ok(&["deid", "raw", "--plan", "own.toml", "--key", "k.key", "--out", "out"]);
+}
+
+#[test]
+fn a_dropped_patient_takes_all_rows_along_although_somebody_is_entered_twice() {
+    let home = export();
+    let patients = home.text("raw/patients.csv") + "P99001,1911-11-11,no,5.0\n";
+    home.write("raw/patients.csv", patients);
+    release_without_testers(&home);
+
+    assert_eq!(home.column("out/patients.csv", "patient_id").len(), PATIENTS);
+    assert_eq!(home.column("out/labs.csv", "patient_id").len(), 2 * PATIENTS);
+    home.ok(&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"]);
+}
+
+#[test]
+fn a_dropped_patient_takes_the_records_of_other_formats_along() {
+    let home = export();
+    std::fs::create_dir(home.path("raw/notes")).unwrap();
+    let mut resources = String::new();
+    for (patient, complaint) in [("P50100", "cough"), ("P99001", "fever")] {
+        home.write(&format!("raw/notes/{patient}.txt"), format!("The patient has a {complaint}."));
+        let resource = serde_json::json!({
+            "resourceType": "Patient", "id": patient, "identifier": [{ "value": patient }],
+        });
+        resources += &format!("{resource}\n");
+    }
+    home.write("raw/Patient.ndjson", resources);
+    release_without_testers(&home);
+
+    assert_eq!(home.text("out/Patient.ndjson").lines().count(), 1);
+    let receipt: serde_json::Value = serde_json::from_str(&home.text("out/receipt.json")).unwrap();
+    let paths = receipt["files"].as_array().unwrap().iter().filter_map(|it| it["path"].as_str());
+    let notes = paths.filter(|path| path.contains("notes/"));
+    let notes = String::from_iter(notes.map(|path| home.text(&format!("out/{path}"))));
+    assert!(notes.contains("cough") && !notes.contains("fever"), "{notes}");
+}

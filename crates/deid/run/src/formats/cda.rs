@@ -152,7 +152,9 @@ impl CdaDocuments {
         let outcome = self.rules.apply(&document, &people, patient, &record, self.recoder.as_ref());
         let mut outcome =
             outcome.map_err(|refusal| texts::fault(source, Trouble::Undecided(refusal)))?;
-        if is_waiting(self.labeller.as_ref(), patient) {
+        if is_waiting(self.labeller.as_ref(), patient)
+            || request.study.refusers().is_dropped(patient)
+        {
             outcome.xml.clear();
         }
         if let Some(labeller) = self.labeller.as_ref().filter(|_| !outcome.xml.is_empty()) {

@@ -215,6 +215,9 @@ impl TextRun {
         let id = number.map(|number| task.request.study.patient(number));
         let effect = match &self.rule {
             _ if id.is_some_and(|id| is_waiting(self.labeller.as_ref(), id)) => Effect::DropRecord,
+            _ if id.is_some_and(|id| task.request.study.refusers().is_dropped(id)) => {
+                Effect::DropRecord
+            }
             _ if found.is_some_and(|found| found.is_excluded) => Effect::DropRecord,
             _ if self.filters.drops(Kind::FreeText, &text) => Effect::DropRecord,
             _ if patient.iter().any(|(kind, number)| self.filters.drops(*kind, number)) => {

@@ -70,8 +70,10 @@ impl<'a> Schema<'a> {
             .sharing_shifts(request.plan.links())
             .reading_tables_as_stored(sources.files.iter().any(|source| source.as_stored))
             .with_extract(Arc::clone(&extract));
-        let refusers = refusals::find(&Request { study: &study, ..*request }, &sources.files, job)?;
-        let study = study.without(refusers);
+        let resolved = &Request { study: &study, ..*request };
+        let refusers = refusals::find(resolved, &sources.files, job)?;
+        let dropped = refusals::dropped_patients(resolved, &sources.files, job)?;
+        let study = study.without(refusers.with_dropped(dropped));
         if study.patients().is_some() {
             // The folders of notes are named after pseudonyms, which links may have changed.
             text_names::rename(sources, request.plan, &study)?;

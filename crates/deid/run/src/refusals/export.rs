@@ -105,7 +105,7 @@ impl<'a> RunExport<'a> {
         self.delivered.pseudonyms()
     }
 
-    fn read(
+    pub(super) fn read(
         &self,
         source: &Source,
         table: &Table,

@@ -5,10 +5,12 @@
 //!
 //! | module | job |
 //! |---|---|
+//! | `dropped` | finds the patients whom a rule drops, who are left out in the same way |
 //! | `export` | shows the register the patients of all formats |
 //! | `files` | withholds the notes and documents of those who have withdrawn |
 //! | `notices` | tells the steward whom the lines have found |
 
+mod dropped;
 mod export;
 mod files;
 mod notices;
@@ -19,6 +21,7 @@ use medveil_deid_core::input;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::refusers::Refusers;
 
+pub(crate) use self::dropped::dropped_patients;
 use self::export::RunExport;
 pub(crate) use self::files::withhold_files;
 pub(crate) use self::notices::{unlinked_rows, warnings};

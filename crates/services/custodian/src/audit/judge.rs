@@ -44,7 +44,8 @@ use crate::models::Models;
 use crate::openings::{Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedRow, Openings, digest};
 use crate::persons::{Issuer, StoredIssuer as _};
 use crate::plans::{
-    by_record, looks_at_table, may_suppress, named_by, omits_entries, suppression_limit,
+    by_record, looks_at_table, may_drop_patients, may_suppress, named_by, omits_entries,
+    suppression_limit,
 };
 use crate::project::continuation;
 use crate::project::precedent::implied_precedent;
@@ -971,10 +972,11 @@ impl<'c> Audit<'c> {
                     (Fate::Outside, _) if !must.contains(at) => self.checked.outside += 1,
                     (Fate::Outside | Fate::Dropped, None) => self.checked.dropped += 1,
                     // A search suppresses records of tables, and the records that belong to them in
-                    // other tables are left out too.
+                    // other tables are left out too. A patient whom a rule drops loses all records.
                     (Fate::Dropped, Some(_))
                         if layout.is_table()
-                            && may_suppress(&context.plan, schema, context.schema.len()) =>
+                            && may_suppress(&context.plan, schema, context.schema.len())
+                            || may_drop_patients(&context.plan, &context.schema) =>
                     {
                         self.checked.suppressed += 1;
                     }
