@@ -49,16 +49,20 @@ impl ReplacedDates {
         // `Sat` may be a saturation, and `一星期三次` is a frequency.
         let is_frequency = after.starts_with(['次', '回', '片', '粒', '针', '天'])
             || word.starts_with("星期") && before.ends_with(['个', '一', '两']);
-        let is_certain = word.to_lowercase().ends_with("day") || word.starts_with("星期");
+        if is_frequency || !(is_beside_date || is_weekday(before, word, after)) {
+            return word.to_owned();
+        }
+
+        // Without a known shift, only a schedule stays, which names no single day.
+        let is_schedule = before.ends_with('每') || last_word(before).eq_ignore_ascii_case("every");
         match self.shift {
-            _ if is_frequency => word.to_owned(),
-            Some(days) if is_beside_date || is_certain => moved(word, days),
-            None if is_beside_date => {
+            Some(days) => moved(word, days),
+            None if is_schedule => word.to_owned(),
+            None => {
                 let mut tag = String::new();
                 Tags.write(Kind::EventDate, word, chinese, &mut tag);
                 tag
             }
-            _ => word.to_owned(),
         }
     }
 
@@ -70,6 +74,41 @@ impl ReplacedDates {
         let mut gaps = before.into_iter().chain(after).filter_map(|gap| cleaned.get(gap));
         gaps.any(|gap| gap.len() <= LONGEST_GAP && gap.chars().all(is_filler))
     }
+}
+
+/// Whether a word names a weekday wherever it stands. `Sat` may be a saturation, `sun` the sun, and
+/// `每周一支` is a dose.
+fn is_weekday(before: &str, word: &str, after: &str) -> bool {
+    if word.is_ascii() {
+        let is_ambiguous = word.len() == 3 && word.starts_with('S');
+        let is_listed = is_short_name(last_word(before)) || is_short_name(first_word(after));
+        let is_introduced = last_word(before) == "on";
+        return word.to_lowercase().ends_with("day")
+            || is_capitalised(word) && (!is_ambiguous || is_listed || is_introduced);
+    }
+    let Some(days) = word.strip_prefix('周') else { return true };
+
+    // After a number, 周 counts weeks.
+    let is_counted = before.ends_with(|c: char| c.is_ascii_digit() || "一两三四数半".contains(c));
+    let ends_phrase = !after.starts_with(char::is_alphanumeric);
+    let is_dating = AFTER_WEEKDAY.iter().any(|next| after.starts_with(next));
+    !is_counted && (days.chars().count() > 1 || ends_phrase || is_dating)
+}
+
+fn is_capitalised(word: &str) -> bool {
+    word.starts_with(char::is_uppercase) && word.ends_with(char::is_lowercase)
+}
+
+fn is_short_name(word: &str) -> bool {
+    word.len() >= 3 && ENGLISH.iter().any(|name| name.starts_with(word))
+}
+
+fn first_word(text: &str) -> &str {
+    text.split(|c: char| !c.is_alphanumeric()).find(|word| !word.is_empty()).unwrap_or_default()
+}
+
+fn last_word(text: &str) -> &str {
+    text.rsplit(|c: char| !c.is_alphanumeric()).find(|word| !word.is_empty()).unwrap_or_default()
 }
 
 fn is_filler(letter: char) -> bool {
@@ -84,9 +123,10 @@ fn day(text: &str) -> Option<i32> {
 /// The name of the weekday that is so many days later, in the style of `word`.
 fn moved(word: &str, days: i32) -> String {
     let later = |weekday: usize| (weekday + days.rem_euclid(7) as usize) % 7;
-    if let Some((at, last)) = word.char_indices().last().filter(|_| !word.is_ascii()) {
-        let weekday = CHINESE.iter().position(|sign| *sign == last).unwrap_or(6);
-        return format!("{}{}", &word[..at], CHINESE[later(weekday)]);
+    if !word.is_ascii() {
+        let signs = word.chars().map(|sign| if sign == '天' { '日' } else { sign });
+        let place = |sign: char| CHINESE.iter().position(|known| *known == sign);
+        return signs.map(|sign| place(sign).map_or(sign, |at| CHINESE[later(at)])).collect();
     }
 
     let weekday = ENGLISH.iter().position(|name| name[..3].eq_ignore_ascii_case(&word[..3]));
@@ -108,13 +148,20 @@ static REMAINS: LazyLock<Regex> = LazyLock::new(|| {
             \x20? [+-] [01][0-9] :? [034][05] (?-u:\b)
         | (?-u:\b) (?i-u: (?: mon | tues | wednes | thurs | fri | satur | sun ) day
             | mon | tues? | wed | thu (?: rs? )? | fri | sat | sun ) (?-u:\b)
-        | (?: 星期 | 礼拜 | 周 ) [一二三四五六日天]";
+        | (?: 星期 | 礼拜 | 周 )
+            (?: 一三五 | 二四六 | [一二三四五六日天] (?: [、至] [一二三四五六日] )* )";
     Regex::new(pattern).expect("the pattern is valid")
 });
 
 const ENGLISH: [&str; 7] =
     ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 const CHINESE: [char; 7] = ['一', '二', '三', '四', '五', '六', '日'];
+
+/// Words before which `周一` is a day.
+const AFTER_WEEKDAY: [&str; 17] = [
+    "上午", "中午", "下午", "凌晨", "早", "晚", "夜", "入院", "出院", "手术", "门诊", "就诊",
+    "复诊", "复查", "透析", "来", "行",
+];
 
 /// In bytes: enough for ` 10:30:00 (`.
 const LONGEST_GAP: usize = 12;
@@ -155,6 +202,28 @@ mod tests {
         ] {
             assert_eq!(clean(note, &Surrogates(&TenDaysLater)), expected);
         }
+    }
+
+    #[test]
+    fn a_weekday_apart_from_its_date_moves_too() {
+        for (note, expected) in [
+            ("Seen on Tue at 2024-03-05.", "Seen on Fri at 2024-03-15."),
+            ("Seen 2024-03-05, O2 Sat 95%.", "Seen 2024-03-15, O2 Sat 95%."),
+            (
+                "2024年3月5日下午（周二）入院，周四手术，每周一支。",
+                "2024年3月15日下午（周五）入院，周日手术，每周一支。",
+            ),
+            ("2024年3月5日入院，每周一、三、五透析。", "2024年3月15日入院，每周四、六、一透析。"),
+        ] {
+            assert_eq!(clean(note, &Surrogates(&TenDaysLater)), expected);
+        }
+    }
+
+    #[test]
+    fn a_weekday_apart_from_a_hidden_date_is_hidden_unless_it_is_a_schedule() {
+        assert_eq!(clean("3月5日，当天是星期二。", &Tags), "[日期]，当天是[日期]。");
+        let schedule = "入院，每周一、三、五透析。";
+        assert_eq!(clean(&format!("2024年3月5日{schedule}"), &Tags), format!("[日期]{schedule}"));
     }
 
     #[test]

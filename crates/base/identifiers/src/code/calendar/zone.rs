@@ -2,6 +2,9 @@
 //!
 //! The clock time stays, as it does for a time without a zone. Converting it to UTC would not do: a
 //! dose that is always given at 08:00 would show the change of the clocks just as well.
+//!
+//! No spelling keeps every duration and hides the shift. If two such doses are 23 hours apart, the
+//! clocks changed that night, and its date is public. So a duration across a change is an hour off.
 
 /// Appends a time of day. Its offset becomes one that is the same in summer and in winter.
 pub fn write_without_season(time: &str, out: &mut String) {
