@@ -93,6 +93,19 @@ pub fn deposit(
     file: &Path,
     deposit: &Deposit,
 ) -> Result<Deposited, CustodyError> {
+    deposit_from(client, file, deposit, |file| File::open(file))
+}
+
+/// Like [`deposit()`], for a file whose content `open` reads. It is called once for each pass.
+///
+/// # Errors
+/// The same.
+pub fn deposit_from<R: io::Read>(
+    client: &dyn CustodyClient,
+    file: &Path,
+    deposit: &Deposit,
+    open: impl Fn(&Path) -> io::Result<R>,
+) -> Result<Deposited, CustodyError> {
     let object = CustodyId::derive(client.chain(), client.organisation(), deposit.label);
     let latest = client.registered(object, None)?;
     let version = latest.as_ref().map_or(0, |latest| latest.version);
@@ -130,8 +143,7 @@ pub fn deposit(
     let subject = envelope.subject;
 
     // The first pass makes the manifest.
-    let open =
-        || File::open(file).map(BufReader::new).map_err(|error| CustodyError::file(file, error));
+    let open = || open(file).map(BufReader::new).map_err(|error| CustodyError::file(file, error));
     let scheme = roster.scheme()?;
     let sealed = |error| CustodyError::file(file, error);
     let manifest =

@@ -116,6 +116,36 @@ pub fn fetch(
     if fetch.out.symlink_metadata().is_ok() {
         return Err(CustodyError::Exists(fetch.out.clone()));
     }
+    fetch_with(client, fetch, ask, |subject, manifest, key| {
+        write(client, subject, manifest, key, &fetch.out)
+    })
+}
+
+/// Like [`fetch()`], but gives the whole object to `out`, and leaves the destination to the caller.
+///
+/// # Errors
+/// [`CustodyError`]. `out` may then have the beginning of the object.
+pub fn fetch_into(
+    client: &dyn CustodyClient,
+    fetch: &Fetch,
+    ask: &dyn Fn(LedgerKeys) -> Action,
+    out: &mut impl std::io::Write,
+) -> Result<Fetched, CustodyError> {
+    fetch_with(client, fetch, ask, |subject, manifest, key| {
+        let mut timed = TimedWriter { out, first: None };
+        let source = ShardFetcher::new(client, *subject, manifest);
+        let faults = object::open(manifest, source, key, &mut timed)?;
+        Ok((faults, timed.first.unwrap_or_else(Instant::now)))
+    })
+}
+
+/// Recovers the key, and lets `decrypt` read the object as [`write()`] does.
+fn fetch_with(
+    client: &dyn CustodyClient,
+    fetch: &Fetch,
+    ask: &dyn Fn(LedgerKeys) -> Action,
+    decrypt: impl FnOnce(&Subject, &Manifest, &DataKey) -> Result<(Faults, Instant), CustodyError>,
+) -> Result<Fetched, CustodyError> {
     let subject = subject(fetch.object, fetch.version);
     let registered =
         client.registered(fetch.object, Some(fetch.version))?.ok_or(CustodyError::Unknown)?;
@@ -125,7 +155,7 @@ pub fn fetch(
     let manifest = client.manifest(&subject)?;
     let manifest = Manifest::check(&manifest, &VaultDigest(registered.value.manifest.0))?;
     let holders = client.holders(&subject, manifest.scheme().total())?;
-    let (faults, first) = write(client, &subject, &manifest, &opened.key, &fetch.out)?;
+    let (faults, first) = decrypt(&subject, &manifest, &opened.key)?;
 
     let mut bad_partials = Vec::new();
     for (organisation, secret) in opened.bad {

@@ -101,10 +101,10 @@ use crate::{
     Agent, Refusal, clock, config, documents::DocumentStore, files::create_private, mutex::lock,
 };
 
-pub use deposit::{Deposit, Deposited, deposit};
+pub use deposit::{Deposit, Deposited, deposit, deposit_from};
 pub use error::CustodyError;
 pub use evaluation::EvaluationError;
-pub use fetch::{Fetch, Fetched, fetch};
+pub use fetch::{Fetch, Fetched, fetch, fetch_into};
 pub use job_messages::MessageError;
 pub use local_client::LocalCustodyClient;
 pub use medveil_protocol::custody::{

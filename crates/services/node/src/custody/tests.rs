@@ -322,6 +322,25 @@ fn what_is_kept_is_fetched_and_nothing_is_left_beside() {
 }
 
 #[test]
+fn an_object_is_fetched_and_deposited_again_without_a_readable_file() {
+    let (scene, client) = (Scene::new(), MemoryClient::new());
+    let first = scene.deposit(&client).unwrap();
+    let (object, version) = (first.object, first.version);
+    let fetch = Fetch { object, version, out: scene.path("out"), state: scene.path("get.state") };
+    let ask = |keys| Action::from(CustodyRequestKey { object, version, keys });
+    let mut text = Vec::new();
+    fetch_into(&client, &fetch, &ask, &mut text).unwrap();
+    assert!(text == scene.text);
+
+    let (label, state) = (Slug::new("trial").unwrap(), scene.path("put.state"));
+    let options = Deposit { label, policy: Digest([3; 32]), suite: Suite::Aes256Gcm, state };
+    let other = MemoryClient::new();
+    let second = deposit_from(&other, &fetch.out, &options, |_| Ok(text.as_slice())).unwrap();
+    assert_eq!(second.length, first.length);
+    assert_eq!(scene.names(), ["file"]);
+}
+
+#[test]
 fn a_put_that_breaks_off_goes_on_with_what_is_missing() {
     let (scene, mut client) = (Scene::new(), MemoryClient::new());
     client.room = AtomicUsize::new(5);

@@ -9,6 +9,7 @@ use medveil_ledger::{Action, CustodyId, ObjectRef};
 use medveil_node::custody::{self, CustodyClient as _, CustodyError, Deposit, Fetch};
 use medveil_protocol::{Event, List, paths};
 use medveil_run::temporary::PrivateFolder;
+use medveil_scratch::{Content, Storage};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use medveil_vault::manifest::Manifest;
@@ -83,7 +84,14 @@ fn seal_anew(
     let [out, got, put] = ["data", "get", "put"].map(|name| folder.path().join(name));
     let fetch = Fetch { object, version, out, state: got };
     let ask = |keys| Action::from(CustodyRequestKey { object, version, keys });
-    note(&custody::fetch(client, &fetch, &ask)?, console);
+
+    // In between, the data lie under a key that ends with this process.
+    let file_fault = |error| CustodyError::File { path: fetch.out.clone(), error };
+    let mut copy = Storage::Temporary.create(&fetch.out).map_err(file_fault)?;
+    note(&custody::fetch_into(client, &fetch, &ask, &mut copy)?, console);
+    copy.finish().map_err(file_fault)?;
+
     let deposit = Deposit { label: kept.label, policy: kept.policy, suite, state: put };
-    Ok(Some(custody::deposit(client, &fetch.out, &deposit)?.version))
+    let next = custody::deposit_from(client, &fetch.out, &deposit, |file| Content::open(file))?;
+    Ok(Some(next.version))
 }
