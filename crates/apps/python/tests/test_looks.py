@@ -33,9 +33,14 @@ def test_every_class_has_k_persons(visits):
     assert found.figures["min_class"] >= 20
 
 
-def test_columns_without_a_role_that_describe_people_are_named(visits):
-    found = medveil.anonymize(visits, ["sex"], k=5, drop=["patient_id", "patient_name"])
-    assert found.unnamed == ["age"]
+def test_demographics_without_a_role_are_not_released(visits):
+    with pytest.raises(medveil.DataError, match="know people by `age`"):
+        medveil.anonymize(visits, ["sex"], k=5, drop=["patient_id", "patient_name"])
+
+
+def test_unrecognised_columns_without_a_role_are_named():
+    table = pyarrow.table({"sex": ["F", "M"] * 20, "q17": ["aa"] * 20 + ["bb"] * 20})
+    assert medveil.anonymize(table, ["sex"], k=5).unnamed == ["q17"]
 
 
 def test_a_name_is_not_released_unless_it_is_said(visits):
@@ -45,7 +50,7 @@ def test_a_name_is_not_released_unless_it_is_said(visits):
 
 def test_more_persons_than_there_are_cannot_be_asked_for(visits):
     with pytest.raises(medveil.DataError, match="601"):
-        medveil.anonymize(visits, ["sex"], k=601, drop=["patient_id", "patient_name"])
+        medveil.anonymize(visits, ["sex", "age"], k=601, drop=["patient_id", "patient_name"])
 
 
 def test_an_unknown_plan_is_named_with_those_that_exist():
@@ -84,7 +89,7 @@ def test_an_anonymized_frame_is_saved_as_parquet_and_a_file_in_its_format(visits
     assert pyarrow.parquet.read_table(tmp_path / "ages.parquet") == found.table
 
     visits.to_pandas()[["sex", "age"]].to_csv(tmp_path / "raw.csv", index=False)
-    found = medveil.anonymize(tmp_path / "raw.csv", ["age"], k=50)
+    found = medveil.anonymize(tmp_path / "raw.csv", ["age"], k=50, keep=["sex"])
     with pytest.raises(medveil.DataError, match="`save` writes it"):
         _ = found.table
     found.save(tmp_path / "ages.csv")

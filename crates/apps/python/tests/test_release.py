@@ -109,7 +109,8 @@ def test_a_name_of_a_column_is_never_markup_in_a_notebook(visits, key):
     for shown in (found._repr_html_(), assessed._repr_html_()):
         assert "<img" not in shown
     assert html.escape(name) in found._repr_html_()
-    for result in (found.draft_plan().apply(table, key=key), medveil.anonymize(table, name, k=5)):
+    generalised = medveil.anonymize(table, name, k=5, keep=["sex"])
+    for result in (found.draft_plan().apply(table, key=key), generalised):
         assert "<img src=x" not in result.report
         assert "&lt;img src=x" in result.report
         # The whole report is one attribute of the frame.

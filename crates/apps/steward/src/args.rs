@@ -398,7 +398,7 @@ pub struct AnonymizeArgs {
     /// Columns to omit
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     pub drop: Vec<String>,
-    /// Columns to release unchanged although they look like direct identifiers
+    /// Columns to release unchanged although they look like identifiers or demographics
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     pub keep: Vec<String>,
     /// The patient id column; class sizes count distinct patients [default: detected]

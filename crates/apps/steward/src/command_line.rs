@@ -85,7 +85,7 @@ At a terminal, the first form asks line by line. The output shows patient data."
     /// Generalise one table to k-anonymity or another privacy model
     #[command(after_help = "Examples:
   medveil anonymize visits.csv --quasi-identifiers sex,age,district --model k=5 --out release.csv
-  medveil anonymize adult.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race \
+  medveil anonymize staff.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race \
   --sensitive occupation \\
       --model k=5 --model distinct-l=3 --suppression 0.02 --explain --out release.csv
 

@@ -245,7 +245,7 @@ const TEXTS: &[Texts] = &[
                 "after",
                 "示例：
   medveil anonymize visits.csv --quasi-identifiers sex,age,district --model k=5 --out release.csv
-  medveil anonymize adult.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race \
+  medveil anonymize staff.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race \
   --sensitive occupation \\
       --model k=5 --model distinct-l=3 --suppression 0.02 --explain --out release.csv
 
@@ -266,7 +266,7 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("quasi_identifiers", "准标识符：攻击者可能已经知道的列"),
             ("sensitive", "敏感属性：攻击者想要得知的列"),
             ("drop", "不发布的列"),
-            ("keep", "看似直接标识符、但仍原样发布的列"),
+            ("keep", "看似标识符或人口学信息、但仍原样发布的列"),
             ("subject", "标识患者的列：每个等价类须有足够多的患者 [默认：按内容识别]"),
             ("model", "每个等价类必须满足的隐私模型，如 k=5；可给出多个"),
             ("suppression", "最多可抑制的记录比例"),

@@ -266,6 +266,22 @@ pub enum Trouble {
         /// The columns, with the kinds of identifiers that they look like.
         columns: Vec<(String, Kind)>,
     },
+    /// Demographics that would leave unchanged, so that no privacy model would hold.
+    #[error(
+        "a recipient may know people by {}; generalise such columns with \
+         `--quasi-identifiers`, leave them out with `--drop`, or release them with `--keep`",
+        names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
+    )]
+    #[coded(
+        "privacy.roles",
+        "接收方可能凭以下列认出患者：{}；请用 `--quasi-identifiers` 泛化、用 `--drop` 删除，\
+         或用 `--keep` 原样发布",
+        names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join("、")
+    )]
+    UnnamedDemographics {
+        /// The columns.
+        names: Vec<String>,
+    },
     /// A kept column that has identifiers in some cells.
     #[error(
         "`{name}` holds identifiers in {cells} cells ({kind}); remove them first, or leave the \

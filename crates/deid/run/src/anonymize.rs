@@ -68,7 +68,7 @@ pub struct Table {
     roles: Roles,
     /// The number of records that belong to no person.
     nobody: u64,
-    /// Columns that nobody named, and that describe people or are not understood.
+    /// Columns that nobody named, and that are remarks or are not understood.
     unnamed: Vec<String>,
 }
 
@@ -82,7 +82,8 @@ const MOST_VALUES: usize = 1_000_000;
 ///
 /// # Errors
 /// Faults of the table, of the hierarchies or of the named columns. Also a column that is not named
-/// and looks like a direct identifier, and patients' numbers that a spreadsheet has rounded.
+/// and looks like an identifier or demographics, and patients' numbers that a spreadsheet has
+/// rounded.
 pub fn count_at(
     request: &Anonymization<'_>,
     subject: Option<&str>,
@@ -131,6 +132,7 @@ pub fn count_at(
             TableError::new(Trouble::HiddenIdentifier { name, kind, cells }),
         ));
     }
+    check_demographics(request, &source, &columns)?;
     let (hierarchies, drafted) =
         hierarchies(&given, &survey, &columns, population.as_ref(), day, job)?;
     let roles = Roles {
@@ -153,7 +155,8 @@ pub fn count_at(
         suppression: request.suppression,
         metric: request.metric,
     };
-    let unnamed = unnamed(request, &columns);
+    let unnamed =
+        without_role(request, &columns, |kind| matches!(kind, None | Some(Kind::FreeText)));
     Ok(Table { problem, drafted, source, roles, nobody: counted.nobody, unnamed })
 }
 
@@ -163,8 +166,7 @@ impl Table {
         self.roles.subject.as_deref()
     }
 
-    /// Columns that leave as they are, although a recipient may know people by them: nobody gave
-    /// them a role. Remarks and columns that are not recognised are among them.
+    /// Remarks and unrecognised columns that leave as they are, since nobody gave them a role.
     pub fn unnamed(&self) -> &[String] {
         &self.unnamed
     }
@@ -395,15 +397,30 @@ fn tells_records_apart(column: &ColumnFinding) -> bool {
     figures.examined >= 20 && figures.numeric_share < 0.5 && figures.uniqueness() >= 0.8
 }
 
-/// The columns without a role that describe people, such as a birth date.
-fn unnamed(request: &Anonymization<'_>, columns: &[ColumnFinding]) -> Vec<String> {
+/// Refuses demographics that nobody named. Beside an exact birth date, the classes hide nobody.
+fn check_demographics(
+    request: &Anonymization<'_>,
+    source: &Source,
+    columns: &[ColumnFinding],
+) -> Result<(), DatasetError> {
+    let is_demographic = |kind: Option<Kind>| kind.is_some_and(|it| Knows::Demographics.of(it));
+    let names = without_role(request, columns, is_demographic);
+    if names.is_empty() {
+        return Ok(());
+    }
+    Err(in_file(&source.path, TableError::new(Trouble::UnnamedDemographics { names })))
+}
+
+/// The columns without a role whose kind is `wanted`.
+fn without_role(
+    request: &Anonymization<'_>,
+    columns: &[ColumnFinding],
+    wanted: impl Fn(Option<Kind>) -> bool,
+) -> Vec<String> {
     let parts = [request.quasi_identifiers, request.sensitive, request.dropped, request.kept];
     let named = |name: &String| parts.iter().any(|names| names.contains(name));
-    let describes = |column: &&ColumnFinding| {
-        let may = |kind| Knows::Demographics.of(kind) || kind == Kind::FreeText;
-        column.kind.is_none_or(may) && !named(&column.name)
-    };
-    columns.iter().filter(describes).map(|column| column.name.clone()).collect()
+    let found = columns.iter().filter(|column| wanted(column.kind) && !named(&column.name));
+    found.map(|column| column.name.clone()).collect()
 }
 
 type ColumnHierarchies = (Vec<Arc<Hierarchy>>, Vec<(String, &'static str)>);

@@ -142,7 +142,8 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
                 "--json",
             ];
             run_itself(&[&["scan", &table][..], &draft].concat(), Stdio::null())?;
-            let columns = ["--quasi-identifiers", QUASI_IDENTIFIERS, "--drop", IDENTIFIERS];
+            let columns =
+                ["--quasi-identifiers", QUASI_IDENTIFIERS, "--drop", IDENTIFIERS, "--keep", "age"];
             let models = ["--model", "k=5", "--suppression", "0.02", "--hierarchies", &hierarchies];
             let carried_out = ["--out", &path("out.csv"), "--json", "--threads", &threads];
             [&["anonymize", &table][..], &columns, &models, &carried_out]

@@ -97,7 +97,7 @@ def anonymize(
         t: How far their distribution in a class may be from that in the table.
         models: Other conditions, such as "max-risk=0.1".
         drop: Columns that are left out.
-        keep: Columns that stay although they look like direct identifiers.
+        keep: Columns that stay although they look like identifiers or demographics.
         subject: The column that names the patients, if it is not found by what it holds.
         suppression: The largest share of records that may be suppressed.
         metric: The cost that the search keeps low.

@@ -368,7 +368,7 @@ fn a_population_table_is_counted() {
 #[test]
 fn hierarchies_that_are_lacking_are_drafted() {
     let home = Home::with_hospital();
-    let columns = "visit_id,patient_id,name,resident_id,phone,address,insurance_no";
+    let columns = "visit_id,patient_id,name,resident_id,phone,address,insurance_no,age,postcode";
     let quasi = ["--quasi-identifiers", "sex,birth_date,district_code,admit_date"];
     let said = home.ok(&[
         &[
@@ -633,6 +633,19 @@ fn a_direct_identifier_that_is_not_named_is_not_released() {
     assert!(!home.text("dropped.csv").contains("33010619"));
     home.ok(&arguments("t.csv", "kept.csv", &["--model", "k=5", "--keep", "resident_id"]));
     assert!(home.text("kept.csv").contains("33010619"));
+}
+
+#[test]
+fn demographics_that_are_not_named_are_not_released() {
+    let home = Home::new();
+    let row = |i: usize| format!("{},19{}-03-{:02}\n", ["F", "M"][i % 2], 50 + i, 1 + i % 28);
+    home.write("t.csv", format!("sex,birth_date\n{}", String::from_iter((0..40).map(row))));
+    let line = "anonymize t.csv --quasi-identifiers sex --model k=5 --out out.csv";
+    let asked: Vec<&str> = line.split(' ').collect();
+    refused(&home, &home.run(&asked), 2, &["know people by `birth_date`", "--keep"]);
+
+    home.ok(&[&asked[..], &["--keep", "birth_date"]].concat());
+    assert!(home.text("out.csv").contains("1950-03-01"));
 }
 
 /// A resident id with its check digit (GB 11643-1999).

@@ -61,14 +61,20 @@ fn table(folder: &Path, run: &Value) -> Table {
     let text = |key: &str| run[key].as_str().unwrap();
     let quasi_identifiers: Vec<String> = serde_json::from_value(run["qis"].clone()).unwrap();
     let sensitive: Vec<String> = run["sensitive"].as_str().map(str::to_owned).into_iter().collect();
+    let input = folder.join("adult").join(text("data"));
+
+    // ARX releases all other columns as they are.
+    let content = std::fs::read_to_string(&input).unwrap();
+    let mut kept = Vec::from_iter(content.lines().next().unwrap().split(';').map(str::to_owned));
+    kept.retain(|name| !quasi_identifiers.contains(name) && !sensitive.contains(name));
     let request = Anonymization {
-        input: &folder.join("adult").join(text("data")),
+        input: &input,
         population: None,
         hierarchies: Some(&folder.join("adult")),
         quasi_identifiers: &quasi_identifiers,
         sensitive: &sensitive,
         dropped: &[],
-        kept: &[],
+        kept: &kept,
         weights: BTreeMap::new(),
         models: text("criteria").split('+').map(model).collect(),
         suppression: run["suppression_limit"].as_f64().unwrap(),
