@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use medveil_errors::{Message, phrase};
+use medveil_errors::phrase;
 use medveil_ledger::{Genesis, OrganisationId, PublicKey, state::validators::Address};
 pub use medveil_protocol::card::{Card, http_address};
 
@@ -10,7 +10,7 @@ use crate::{
     Folder, Refusal,
     config::{First, Tls},
     files::replace,
-    network::{genesis_text, listen},
+    network::{genesis_text, listen, settings_text},
 };
 
 impl Folder {
@@ -45,12 +45,7 @@ impl Folder {
             http: listen(http_address(&seat.address).as_ref()),
             members,
         };
-        let mut settings = first.to_toml();
-        if let Some(tls) = tls {
-            let section = toml::to_string(tls)
-                .map_err(|error| Refusal::file(&path, Message::verbatim(error)))?;
-            settings += &format!("\n[tls]\n{section}");
-        }
+        let settings = settings_text(&first, tls, &path)?;
         // The settings come last, so an interrupted call can be repeated.
         for (path, text) in [(self.genesis_file(), genesis_text(genesis)), (path, settings)] {
             replace(&path, text.as_bytes()).map_err(|error| Refusal::file(&path, error))?;

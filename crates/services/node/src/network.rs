@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use medveil_errors::phrase;
+use medveil_errors::{Message, phrase};
 use medveil_ledger::{
     Genesis, OrganisationId, PublicKey, RelyingParty, Slug, Suite,
     genesis::{FirstIssuer, GenesisError, Member},
@@ -26,7 +26,7 @@ use toml::Spanned;
 
 use crate::{
     card::{Card, http_address},
-    config::First,
+    config::{First, Tls},
     files::create_private,
     folder::Folder,
     keys::{KeyFile, Kind},
@@ -129,6 +129,12 @@ pub struct Entry {
     /// the host of `address` is used.
     #[serde(default)]
     pub http_address: Option<Address>,
+    /// The certificate for `http`, as paths on the member's machine.
+    #[serde(default)]
+    pub tls: Option<Tls>,
+    /// Whether people reach `http` through a proxy that adds TLS.
+    #[serde(default)]
+    pub behind_proxy: bool,
     /// The public key of its node, if the member made the key itself. Its folder then has no
     /// `keys/node.key`.
     #[serde(default)]
@@ -211,6 +217,14 @@ impl Members {
             {
                 return refuse(format!(
                     "`{organisation}` has the http address {} of `{other}`",
+                    member.http
+                ));
+            }
+            // Sessions and patients' pages would cross the network in plain text.
+            if !member.http.ip().is_loopback() && member.tls.is_none() && !member.behind_proxy {
+                return refuse(format!(
+                    "other machines reach `{organisation}` at {}: give it `tls`, or \
+                     `behind-proxy = true`",
                     member.http
                 ));
             }
@@ -494,7 +508,8 @@ impl Keys {
             http: member.http,
             members,
         };
-        write_text(&folder.settings_file(), &first.to_toml())?;
+        let path = folder.settings_file();
+        write_text(&path, &settings_text(&first, member.tls.as_ref(), &path)?)?;
         write_text(&folder.genesis_file(), genesis)?;
         if let Ok(key) = &self.node {
             key.write(&folder.node_key_file())?;
@@ -527,6 +542,19 @@ pub(crate) fn listen(address: Option<&Address>) -> SocketAddr {
             SocketAddr::new(host, port.expect("an address ends with its port"))
         }
     }
+}
+
+/// The text of a new `node.toml`, which will be at `path`.
+pub(crate) fn settings_text(
+    first: &First<'_>,
+    tls: Option<&Tls>,
+    path: &Path,
+) -> Result<String, Refusal> {
+    let settings = first.to_toml();
+    let Some(tls) = tls else { return Ok(settings) };
+    let section =
+        toml::to_string(tls).map_err(|error| Refusal::file(path, Message::verbatim(error)))?;
+    Ok(format!("{settings}\n[tls]\n{section}"))
 }
 
 pub(crate) fn genesis_text(genesis: &Genesis) -> String {
@@ -625,9 +653,26 @@ min-validators = 3
     fn members_on_several_machines_cannot_be_reached_at_a_loopback_address() {
         let unreachable = |list: &str| Members::parse(list).unwrap().unreachable();
         let (first, second) = ("hospital-1".parse().unwrap(), "hospital-2".parse().unwrap());
-        let found = unreachable(&LIST.replace("127.0.0.1:8081", "10.0.0.1:8081"));
+        let found =
+            unreachable(&LIST.replace("127.0.0.1:8081\"", "10.0.0.1:8081\"\nbehind-proxy = true"));
         assert!(found.contains(&second) && !found.contains(&first));
         assert!(unreachable(&LIST.replace("node.regulator.example", "127.0.0.3")).is_empty());
+    }
+
+    #[test]
+    fn an_api_that_other_machines_reach_needs_tls() {
+        let list = |lines: &str| LIST.replace("http = \"127.0.0.1:8081\"", lines);
+        for http in ["http = '10.0.0.1:8081'", "http = '0.0.0.0:8081'"] {
+            assert!(fault(&list(http)).1.contains("give it `tls`"), "{http}");
+        }
+
+        let secured =
+            list("http = '10.0.0.1:8081'\ntls = { certificate = 'a.crt', key = 'a.key' }");
+        let parent = tempfile::tempdir().unwrap();
+        let out = parent.path().join("network");
+        Members::parse(&secured).unwrap().create(&out, NOW).unwrap();
+        let settings = Folder::new(out.join("hospital-1")).settings().unwrap();
+        assert_eq!(settings.tls, Some(Tls { certificate: "a.crt".into(), key: "a.key".into() }));
     }
 
     #[test]

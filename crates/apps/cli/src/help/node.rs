@@ -57,6 +57,7 @@ members.toml：
   operator
   address = \"10.0.0.1:7001\"         # 其他成员连接其节点的地址；不写则没有验证者席位
   http = \"10.0.0.1:8080\"            # 人员及其他成员节点访问其 API 的地址
+  tls = { certificate = \"keys/http.crt\", key = \"keys/http.key\" }    # 或 behind-proxy = true
 
 自行生成密钥的成员（`medveil node key`、`medveil account new`）以 node-key、\
 custodian-key = \"ed25519:HEX\" 和 administrator-key = \"ed25519:HEX\" 或 \"sm2:HEX\" 给出公钥；\

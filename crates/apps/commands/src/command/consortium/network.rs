@@ -41,6 +41,7 @@ Instead of cards, the list may describe each member, and the command makes their
   address = \"10.0.0.1:7001\"         # where the other members reach its node; without it there \
   is no seat
   http = \"10.0.0.1:8080\"            # where people and the other members' nodes reach its API
+  tls = { certificate = \"keys/http.crt\", key = \"keys/http.key\" }    # or behind-proxy = true
 
 A member that makes its keys itself (`medveil node key`, `medveil account new`) gives the public \
 halves as node-key and custodian-key = \"ed25519:HEX\" and administrator-key = \"ed25519:HEX\" or \
