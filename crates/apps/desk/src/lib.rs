@@ -116,6 +116,7 @@ fn router(tools: Arc<dyn Tools>, options: Options) -> Router {
     let studies = Studies::new(options.home.clone().unwrap_or_else(|| release::place("")));
     // A desk that was killed has left its folders.
     medveil_run::temporary::remove_stale(&tempfile::env::temp_dir());
+    studies.recover();
     let (works, damaged_works) = studies.restore_works();
     let desk = Desk(Arc::new(State {
         tools,

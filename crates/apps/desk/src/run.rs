@@ -175,12 +175,9 @@ impl Run {
                     let number = medveil_run::trial_delivery(&key, &choices).map(|it| it.number);
                     let cover = Cover { number, time: archive::now(), draft: false };
                     let archive = studies.archive(&studies.id(&draft.key, &draft.study()));
-                    let papers = Papers::stage(&archive, &written, &cover)?;
-                    let settings = studies.stage(&draft)?;
-
-                    medveil_run::deliver_trial(&key, &choices).map_err(Failed::coded)?;
-                    settings.commit()?;
-                    papers.commit()?;
+                    let mut papers = Papers::stage(&archive, &written, &cover)?;
+                    papers.push(studies.stage(&draft)?);
+                    medveil_run::deliver_trial(&key, &choices, papers).map_err(Failed::coded)?;
                     studies.forget_work(&draft);
                     Ok(())
                 })

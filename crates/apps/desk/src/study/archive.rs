@@ -6,11 +6,12 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use medveil_platform::private::{StagedFile, TempFolder};
+use medveil_platform::private::{self, StagedFile};
+use medveil_run::SideFile;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use sha2::{Digest as _, Sha256};
 
-use crate::backend::STEWARD_REPORT;
+use crate::{backend::STEWARD_REPORT, tools::Failed};
 
 /// The folder with the papers of one delivery. It is named after the receipt's digest.
 pub(crate) struct Papers {
@@ -35,23 +36,35 @@ pub(super) struct Approval {
     pub(super) scan: Option<String>,
 }
 
-/// Papers that are on disk, but do not yet belong to the study.
-pub(crate) struct StagedPapers {
-    folder: TempFolder,
-    target: PathBuf,
-}
-
 impl Papers {
-    /// Copies them from a run's folder, so that a full disk stops the delivery.
-    pub(crate) fn stage(archive: &Path, run: &Path, cover: &Cover) -> io::Result<StagedPapers> {
-        fs::create_dir_all(archive)?;
-        let folder = TempFolder::new_in(archive, ".new-", "")?;
+    /// Copies them from a run's folder, for the commit of its delivery. Their own folder counts
+    /// once it has the cover.
+    pub(crate) fn stage(
+        archive: &Path,
+        run: &Path,
+        cover: &Cover,
+    ) -> Result<Vec<SideFile>, Failed> {
         let release = run.join("release");
-        for (source, name) in [(run, STEWARD_REPORT), (&release, REPORT), (&release, RECEIPT)] {
-            write(folder.path(), name, &medveil_scratch::read(source.join(name))?)?;
+        let folder = archive.join(Self::id_of(&release)?);
+        if folder.join(COVER).exists() {
+            return Ok(Vec::new());
         }
-        write(folder.path(), COVER, &serde_json::to_vec_pretty(cover)?)?;
-        Ok(StagedPapers { folder, target: archive.join(Self::id_of(&release)?) })
+        let mut contents = Vec::new();
+        for (source, name) in [(run, STEWARD_REPORT), (&release, REPORT), (&release, RECEIPT)] {
+            contents.push((name, medveil_scratch::read(source.join(name))?));
+        }
+        contents.push((COVER, serde_json::to_vec_pretty(cover).map_err(io::Error::from)?));
+
+        fs::create_dir_all(archive)?;
+        if !folder.exists() {
+            private::create_folder(&folder)?;
+        }
+        let mut files = Vec::new();
+        for (name, content) in contents {
+            let file = SideFile::private(&folder.join(name), true).map_err(Failed::coded)?;
+            files.push(file.with_bytes(content).map_err(Failed::coded)?);
+        }
+        Ok(files)
     }
 
     pub(crate) fn id_of(release: &Path) -> io::Result<String> {
@@ -86,12 +99,6 @@ impl Papers {
         }
         let id = digest(&serde_json::to_vec(&(by, &approval.scan))?);
         write(&self.folder, &format!("{APPROVAL}{id}.json"), &serde_json::to_vec_pretty(&approval)?)
-    }
-}
-
-impl StagedPapers {
-    pub(crate) fn commit(self) -> io::Result<()> {
-        if self.target.exists() { Ok(()) } else { fs::rename(self.folder.keep(), self.target) }
     }
 }
 

@@ -2,16 +2,14 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs,
-    io::{self, Write as _},
+    fs, io,
     path::{Path, PathBuf},
     sync::Arc,
 };
 
 use medveil_deid_core::plan::builtin;
 use medveil_errors::{Coded as _, message};
-use medveil_platform::private::StagedFile;
-use medveil_run::StudyHistory;
+use medveil_run::{SideFile, StudyHistory};
 use medveil_schema::{Schema, Table};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -24,12 +22,6 @@ use crate::{draft::Draft, plan::Plan, reading::Reading, tools::Failed};
 #[derive(Clone)]
 pub(crate) struct Studies {
     pub(super) home: PathBuf,
-}
-
-/// Settings that are on disk, but do not yet replace the study's.
-pub(crate) struct StagedSettings {
-    file: StagedFile,
-    target: PathBuf,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -116,10 +108,19 @@ impl Studies {
         }
     }
 
-    /// Writes a draft's settings, so that a full disk stops its delivery before it is recorded.
-    pub(crate) fn stage(&self, draft: &Draft) -> Result<StagedSettings, Failed> {
-        stage(&self.settings(draft), self.path(&self.id(&draft.key, &draft.study())))
-            .map_err(|error| Failed::coded(error.located(self.folder().display())))
+    /// A draft's settings, for the commit of its delivery. They can have people's names, so the
+    /// file is private.
+    pub(crate) fn stage(&self, draft: &Draft) -> Result<SideFile, Failed> {
+        let folder = self.folder();
+        fs::create_dir_all(&folder).map_err(|it| Failed::coded(it.located(folder.display())))?;
+        let text = serde_json::to_vec_pretty(&self.settings(draft)).map_err(io::Error::from)?;
+        let file = SideFile::private(&self.path(&self.id(&draft.key, &draft.study())), true);
+        file.and_then(|file| file.with_bytes(text)).map_err(Failed::coded)
+    }
+
+    /// Completes or undoes the delivery of a desk that was killed.
+    pub(crate) fn recover(&self) {
+        medveil_run::temporary::remove_stale(&self.folder());
     }
 
     /// The folder with the papers of a study's deliveries.
@@ -240,26 +241,6 @@ impl Studies {
     }
 }
 
-impl StagedSettings {
-    pub(crate) fn commit(self) -> io::Result<()> {
-        self.file.persist(&self.target)?;
-        match self.target.parent().filter(|_| cfg!(unix)) {
-            Some(folder) => fs::File::open(folder)?.sync_all(),
-            None => Ok(()),
-        }
-    }
-}
-
-/// The file is private, because settings can have people's names.
-pub(super) fn stage(content: &impl Serialize, target: PathBuf) -> io::Result<StagedSettings> {
-    let folder = target.parent().unwrap_or(&target);
-    fs::create_dir_all(folder)?;
-    let mut file = StagedFile::new_in(folder)?;
-    file.write_all(&serde_json::to_vec_pretty(content)?)?;
-    file.as_file().sync_all()?;
-    Ok(StagedSettings { file, target })
-}
-
 const FORMAT: &str = "medveil-desk-study-v1";
 
 #[cfg(test)]
@@ -271,7 +252,7 @@ mod tests {
         draft.set_plan(Plan::built_in(builtin::find("research-cohort").unwrap()));
         (draft.study, draft.k) = (Some("../心脏".into()), Some(7));
         draft.actions.insert("surgery".into(), "redact".into());
-        studies.stage(&draft).unwrap().commit().unwrap();
+        SideFile::publish(&[studies.stage(&draft).unwrap()]).unwrap();
         draft
     }
 

@@ -45,17 +45,20 @@ impl RecordUpdate {
         Ok(serde_json::from_slice(&fs::read(path)?)?)
     }
 
-    /// Records the release, and publishes it unless it is a trial's. Returns the record before.
+    /// Records the release, and publishes it unless it is a trial's. The files `beside` appear in
+    /// the same step. Returns the record before.
     pub(super) fn commit(
         &self,
         file: &RecordFile,
         stage: Option<Stage>,
+        beside: Vec<SideFile>,
     ) -> Result<StoredRecord, DatasetError> {
         let _lock = file.lock().map_err(|error| file.error(error))?;
         let mut before = settle(file)
             .and_then(|()| file.read_to_replace())
             .map_err(|error| file.error(error))?;
         if stage.is_none() && before.releases.contains(&self.choices.release) {
+            SideFile::publish(&beside)?;
             return Ok(before);
         }
         let is_next = before.history.last_release() == self.after.as_deref();
@@ -67,7 +70,7 @@ impl RecordUpdate {
         }
         before.add_earlier(&self.earlier);
         let after = self.added_to(before.clone(), is_next);
-        let written = self.write(file, &after, stage);
+        let written = self.write(file, &after, stage, beside);
         let current = if written.is_ok() { &after } else { &before };
         file.keep_registers(&current.history.registers());
         written.inspect_err(|_| file.remove_empty_folders()).map(|()| before)
@@ -78,16 +81,16 @@ impl RecordUpdate {
         file: &RecordFile,
         record: &StoredRecord,
         stage: Option<Stage>,
+        mut beside: Vec<SideFile>,
     ) -> Result<(), DatasetError> {
         // A register has no effect until a record names it.
         for register in &self.registers {
             file.write_register(register).map_err(|error| file.error(error))?;
         }
-        let Some(mut stage) = stage else {
-            return file.write(record).map_err(|error| file.error(error));
-        };
+        beside.push(SideFile::shared(file.path(), true)?.with_bytes(file.text(record))?);
+        let Some(mut stage) = stage else { return Ok(SideFile::publish(&beside)?) };
         stage.sync()?;
-        stage.add(SideFile::shared(file.path(), true)?.with_bytes(file.text(record))?)?;
+        beside.into_iter().try_for_each(|side_file| stage.add(side_file))?;
         Ok(stage.publish()?)
     }
 
@@ -116,18 +119,22 @@ impl RecordUpdate {
 }
 
 /// Adds a [trial](crate::RunOptions::trial) to the record beside its key, before its release is
-/// handed over.
+/// handed over. The caller's `papers` appear in the same step, or not at all.
 ///
 /// # Errors
 /// The study has had another delivery since the trial, or its record cannot be written.
-pub fn deliver_trial(key_file: &Path, trial: &Path) -> Result<(), DatasetError> {
+pub fn deliver_trial(
+    key_file: &Path,
+    trial: &Path,
+    papers: Vec<SideFile>,
+) -> Result<(), DatasetError> {
     let (addition, file) = open_trial(key_file, trial)?;
     // The trial has warned that the record is read-only, and has no labels to lose.
     if !addition.entry.follows.has_labels && !addition.changes_withdrawals() && file.lock().is_err()
     {
-        return Ok(());
+        return Ok(SideFile::publish(&papers)?);
     }
-    addition.commit(&file, None).map(drop)
+    addition.commit(&file, None, papers).map(drop)
 }
 
 /// The delivery that [`deliver_trial`] would record.

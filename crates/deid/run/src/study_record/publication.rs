@@ -31,7 +31,7 @@ impl Recording<'_> {
         stage: Stage,
         outcome: &mut RunOutcome,
     ) -> Result<(), DatasetError> {
-        let before = self.addition.commit(self.file, Some(stage))?;
+        let before = self.addition.commit(self.file, Some(stage), Vec::new())?;
 
         // A run that could not wait for its turn may have been overtaken.
         let mut more = differences::find(&before, &self.addition.choices);

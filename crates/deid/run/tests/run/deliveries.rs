@@ -8,8 +8,8 @@ use medveil_deid_core::delivery::{Exports, Labels};
 use medveil_deid_core::detect::Language;
 use medveil_report::{Verdict, Warning};
 use medveil_run::{
-    Delivery, Released, Rerun, Run, RunOptions, StudyHistory, deidentify, deidentify_and_approve,
-    deliver_trial, key_file, trial_delivery, verify,
+    Delivery, Released, Rerun, Run, RunOptions, SideFile, StudyHistory, deidentify,
+    deidentify_and_approve, deliver_trial, key_file, trial_delivery, verify,
 };
 use medveil_table::Job;
 
@@ -293,7 +293,30 @@ fn of_two_runs_at_once_the_later_follows_the_earlier_and_a_stale_trial_fails() {
     deidentify(&run.request(&inputs, Language::En).unwrap(), &hospital.path("b"), false, &job)
         .unwrap();
     hospital.overlay(&["a", "b"]);
-    assert!(deliver_trial(&key, &trial).unwrap_err().to_string().contains("another run"));
+    let error = deliver_trial(&key, &trial, Vec::new()).unwrap_err();
+    assert!(error.to_string().contains("another run"));
+}
+
+#[test]
+fn a_trial_is_recorded_together_with_its_papers_or_not_at_all() {
+    let hospital = Hospital::new();
+    let [key, trial, cover] = ["key", "trial", "cover"].map(|name| hospital.path(name));
+    let mut options = hospital.options();
+    options.trial = Some(trial.clone());
+    hospital.deliver_with("desk/preview", &export(0..45), options);
+    let papers = || vec![SideFile::private(&cover, false).unwrap().with_bytes("first").unwrap()];
+    let deliveries = || -> usize {
+        StudyHistory::list(&key).unwrap().iter().map(|study| study.deliveries.len()).sum()
+    };
+
+    let blocked = papers();
+    std::fs::write(&cover, "in the way").unwrap();
+    assert!(deliver_trial(&key, &trial, blocked).is_err());
+    assert_eq!(deliveries(), 0);
+
+    std::fs::remove_file(&cover).unwrap();
+    deliver_trial(&key, &trial, papers()).unwrap();
+    assert_eq!((deliveries(), std::fs::read_to_string(&cover).unwrap().as_str()), (1, "first"));
 }
 
 #[test]

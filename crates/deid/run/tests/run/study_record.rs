@@ -549,7 +549,7 @@ fn failed_runs_and_trials_record_nothing() {
         let file = if name == "b" { labs() } else { patients("patients.csv") };
         assert_eq!(hospital.release_with(name, &[file], options), "");
     }
-    medveil_run::deliver_trial(&hospital.path("key"), &hospital.path("trial")).unwrap();
+    medveil_run::deliver_trial(&hospital.path("key"), &hospital.path("trial"), Vec::new()).unwrap();
     assert!(hospital.release("d", &[labs()]).contains("`patient_id` did"));
 }
 
