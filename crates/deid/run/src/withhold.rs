@@ -46,7 +46,7 @@ pub(super) fn release_readable(
     };
 
     let mut outcome = run(request, &mut sources, record, Some(dictionary), folder, job)?;
-    require_names(request, dictionary, &sources.files, &outcome.released)?;
+    require_names(request, dictionary, &sources, &outcome.released, job)?;
     describe(&mut outcome.released, sources, dictionary);
     Ok(outcome)
 }

@@ -2,10 +2,12 @@
 //! stay in the text, and no person can accept that.
 
 use std::io::{BufRead, BufReader, Read};
+use std::ops::ControlFlow;
 
 use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_deid_core::csv::rows::first_rows;
 use medveil_deid_core::detect::{Options, TableScanner};
+use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_errors::{Message, phrase};
 use medveil_schema::meaning::RowUnit;
@@ -16,7 +18,7 @@ use super::Loss;
 use crate::error::DatasetError;
 use crate::formats::{Format, cda};
 use crate::request::{Released, Request};
-use crate::source::Source;
+use crate::source::{Source, Sources};
 use crate::source_dictionary::series;
 
 /// Whose names a lost file would have given to the cleaner.
@@ -51,15 +53,20 @@ impl NameSource {
 pub(crate) fn require_names(
     request: &Request<'_>,
     dictionary: &Schema,
-    sources: &[Source],
+    all: &Sources,
     released: &Released,
+    job: &Job<'_>,
 ) -> Result<(), DatasetError> {
+    let sources = &all.files[..];
     let read = released.receipt.input_schema().unwrap_or_default();
     let texts = files_with_text(released, &read);
     let Some(first_text) = texts.first() else { return Ok(()) };
 
     // Tables and notes have no names of their own. A table of patients may supply them.
-    let has_patients = read.tables().iter().any(lists_patients);
+    let of_patients = read.tables().iter().filter(|table| lists_patients(table));
+    let (emptied, filled): (Vec<&Table>, Vec<&Table>) =
+        of_patients.partition(|table| is_empty(table, all, job));
+    let has_patients = !filled.is_empty();
     let is_dependent = |source: &&Source| {
         let is_note = source.format == Format::Text && !cda::is_cda(source);
         (is_note || source.format.table().is_some()) && texts.binary_search(&&*source.name).is_ok()
@@ -83,6 +90,11 @@ pub(crate) fn require_names(
             NameSource::Record | NameSource::Image => dependent,
         };
         reasons.extend(text.map(|text| needed(&loss.file, text)));
+    }
+
+    // A header alone gives no names.
+    if let Some(text) = dependent {
+        reasons.extend(emptied.iter().map(|table| without_rows(&table.file, text)));
     }
 
     // An export that lacks its table of patients has lost it just the same.
@@ -119,6 +131,27 @@ fn needed(lost: &str, text: &str) -> Message {
          repair or add that file, or release no free text",
         "{lost} 未能读取，无法据此去除 {text} 文本中的姓名；请修复或补齐该文件，或不发布自由文本"
     )
+}
+
+fn without_rows(table: &str, text: &str) -> Message {
+    let table = table.replace(char::is_control, "?");
+    phrase!(
+        "{table} has no rows, so the patients' names cannot be removed from the text of {text}; \
+         export that table again, or release no free text",
+        "{table} 没有数据行，无法据此去除 {text} 文本中的患者姓名；请重新导出该表，或不发布自由文本"
+    )
+}
+
+/// Whether a table has only its header. It may be one of which nothing leaves.
+fn is_empty(table: &Table, sources: &Sources, job: &Job<'_>) -> bool {
+    let mut all = sources.files.iter().chain(&sources.unlisted);
+    let Some(source) = all.find(|source| source.name == table.file) else { return false };
+    let mut lines = 0;
+    let read = source.read_rows(&Job { progress: &|_| (), ..*job }, &mut |_| {
+        lines += 1;
+        if lines > 1 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    });
+    read.is_ok() && lines <= 1
 }
 
 /// The confirmed entry of a lost table.

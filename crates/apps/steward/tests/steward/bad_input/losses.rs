@@ -85,6 +85,14 @@ fn text_never_leaves_without_the_table_that_names_its_patients() {
 }
 
 #[test]
+fn text_never_leaves_beside_a_table_of_patients_that_has_only_its_header() {
+    let home = export();
+    home.write("raw/patients.csv", "patient_id,name,sex\n");
+    assert_ends(&deid(&home), 1, "patients.csv has no rows");
+    assert!(!home.path("out").exists());
+}
+
+#[test]
 fn one_stop_names_the_losses_of_all_formats_and_no_stray_file() {
     let home = export();
     let image = phantom(1, false);
