@@ -115,10 +115,9 @@ def test_side_files_reveal_a_missing_last_part(write, refusal, witness):
 
 
 @pytest.mark.parametrize("name", [SPARK, "{:08x}.parquet", "site=1/part-{}.parquet"])
-def test_a_gap_that_may_be_an_empty_partition_is_a_warning(plan, key, write, tmp_path, name):
+def test_a_gap_that_may_be_an_empty_partition_waits_for_a_person(write, refusal, name):
     write(name)[1].unlink()
-    with pytest.warns(UserWarning, match="part number 1 is missing"):
-        plan.apply(tmp_path / "extract/visits", key=key)
+    assert "visits.parquet/part-1: part number 1 is missing" in refusal()
 
 
 def test_a_partition_key_keeps_its_time_zone(key, tmp_path):

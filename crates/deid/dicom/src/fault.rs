@@ -17,6 +17,10 @@ pub enum Fault {
     #[error("the file is truncated in the middle of an element")]
     #[coded("dicom.truncated", "文件不完整：数据元素超出了文件末尾")]
     CutShort,
+    /// It describes pixels, and ends before them. Its attributes can still be read.
+    #[error("the image has no pixel data")]
+    #[coded("dicom.truncated", "图像缺少像素数据")]
+    NoPixels,
     /// The stated length of a sequence or item is wrong.
     #[error("the length is inconsistent with the enclosing item or sequence")]
     #[coded("dicom.invalid", "长度与所在的条目或序列不符")]

@@ -9,10 +9,11 @@ use medveil_deid_core::kind::Kind;
 
 use crate::element::{Encoding, ITEM, is_text};
 use crate::facts::{CHARACTER_SET, DataSet, index};
-use crate::fault::{FilesError, ImageError};
+use crate::fault::{Fault, FilesError, ImageError};
 use crate::files::{FORMAT, Image, read};
 use crate::letters::Letters;
 use crate::part10::{Frame, inflate};
+use crate::pixels::lacks_pixels;
 use crate::place::name;
 use crate::profile::attribute_of;
 
@@ -74,7 +75,7 @@ pub fn scan_checked(
     Ok((FORMAT.to_owned(), seen.into_iter().filter_map(finding).collect()))
 }
 
-/// Reports each image whose attributes cannot be read, or that is cut short.
+/// Reports each image whose attributes cannot be read, that is cut short, or lacks its pixels.
 ///
 /// # Errors
 /// A file cannot be opened.
@@ -85,23 +86,30 @@ pub fn find_damaged(
 ) -> Result<(), FilesError> {
     for image in images {
         job.check().map_err(|_| FilesError::Interrupted)?;
-        if let Err(error) = texts(&read(image, job)?, job.memory, &mut |_, _, _| {}) {
-            report(image, error);
+        match texts(&read(image, job)?, job.memory, &mut |_, _, _| {}) {
+            Ok(true) => {}
+            Ok(false) => report(image, Fault::NoPixels.into()),
+            Err(error) => report(image, error),
         }
     }
     Ok(())
 }
 
-/// Passes the texts of a file to `show`.
-fn texts(file: &[u8], limit: usize, show: &mut dyn FnMut(Tag, VR, &str)) -> Result<(), ImageError> {
+/// Passes the texts of a file to `show`. Returns whether it has the pixels that it describes.
+fn texts(
+    file: &[u8],
+    limit: usize,
+    show: &mut dyn FnMut(Tag, VR, &str),
+) -> Result<bool, ImageError> {
     let frame = Frame::of(file)?;
     let unpacked =
         if frame.is_deflated() { Some(inflate(&file[frame.start..], limit)?) } else { None };
     let (bytes, start) = unpacked.as_deref().map_or((file, frame.start), |bytes| (bytes, 0));
     let mut elements = Vec::new();
     index(bytes, start, frame.encoding, &mut elements)?;
-    let letters = DataSet::new(bytes, frame.encoding, &elements)?.letters;
-    values(bytes, start..bytes.len(), frame.encoding, &letters, 0, show)
+    let set = DataSet::new(bytes, frame.encoding, &elements)?;
+    values(bytes, start..bytes.len(), frame.encoding, &set.letters, 0, show)?;
+    Ok(!lacks_pixels(&set))
 }
 
 fn look(
@@ -117,7 +125,8 @@ fn look(
             AttributeFindings { values: TableScanner::new(&[""], options), kind: kind.or(by_vr) }
         });
         found.values.cell(0, text.as_bytes());
-    })
+    })?;
+    Ok(())
 }
 
 /// Passes every text of a data set to `show`, except codes, numbers and UIDs.

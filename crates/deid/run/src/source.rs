@@ -30,6 +30,7 @@ use crate::intake;
 use crate::intake::Scope;
 use crate::layouts::hidden::Hidden;
 use crate::layouts::{Layouts, reading};
+use crate::losses::Loss;
 use crate::packing::{Packing, UnpackError};
 use crate::skipped::Skipped;
 use crate::spool::{NamedHandles, SpoolFile};
@@ -471,6 +472,8 @@ pub struct Sources {
     pub(super) unpacked_images: NamedHandles,
     /// Files in folders that cannot be read.
     pub(super) unreadable: Vec<UnreadableFile>,
+    /// What the listing shows to be missing.
+    pub(super) gaps: Vec<Loss>,
     /// The skipped files that have no content, by name.
     pub(super) empty: Vec<String>,
     /// Why files were skipped although they may hold data, by name.

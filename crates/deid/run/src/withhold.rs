@@ -16,7 +16,7 @@ use medveil_words::{Words, counted};
 use crate::error::DatasetError;
 use crate::input_versions::InputVersions;
 use crate::losses::names::{NameSource, require_names};
-use crate::losses::{Loss, require_accepted, search};
+use crate::losses::{Loss, gaps, require_accepted, search};
 use crate::pipeline;
 use crate::request::{Released, Request, RunOutcome};
 use crate::source::Sources;
@@ -74,6 +74,10 @@ fn run(
 ) -> Result<RunOutcome, DatasetError> {
     let check = |losses: &[Loss]| dictionary.map_or(Ok(()), |it| check(request, losses, it));
     let mut losses = search::take_listed(sources, dictionary.map_or(&[], Schema::tables));
+    // Only a new run asks about gaps. They change nothing in what is written.
+    if dictionary.is_some() {
+        losses.extend(gaps::take(sources)?);
+    }
     let versions = InputVersions::new(&sources.files);
     let mut is_probed = false;
     let mut outcome = loop {
@@ -118,7 +122,9 @@ fn check(request: &Request<'_>, losses: &[Loss], dictionary: &Schema) -> Result<
     // A rule that drops patients, for example those who objected, acts on all files. Without the
     // one that marks them, their other records would be released.
     let drops_records = request.plan.rules.iter().any(|rule| rule.action.drops_records());
-    let may_mark = |loss: &&Loss| !matches!(loss.names, NameSource::Image | NameSource::Note);
+    let may_mark = |loss: &&Loss| {
+        !matches!(loss.names, NameSource::Image | NameSource::Note | NameSource::Bulk)
+    };
     let Some(loss) = losses.iter().filter(|_| drops_records).find(may_mark) else { return Ok(()) };
     let (file, cause) = (loss.file.replace(char::is_control, "?"), &loss.cause);
     let reason = phrase!(
@@ -172,8 +178,8 @@ pub(super) fn clear(folder: &Path) -> Result<(), DatasetError> {
 fn warning(files: usize) -> Warning {
     let count = counted(files as u64, "input file was", "input files were");
     let words = Words {
-        en: format!("the release is incomplete: {count} unreadable"),
-        zh: format!("发布包不完整：有 {files} 个输入文件无法读取"),
+        en: format!("the release is incomplete: {count} unreadable, wholly or in part"),
+        zh: format!("发布包不完整：有 {files} 个输入文件全部或部分无法读取"),
     };
     Warning { code: "files-withheld", words }
 }

@@ -55,6 +55,15 @@ fn deid(home: &Home, input: &str) -> Said {
     run(home, &format!("deid {input} --plan dicom-basic --key my.key --out out --overwrite"), 0)
 }
 
+/// Runs without a loss that stops the run at first, and that a person then accepts.
+fn deid_without(home: &Home, input: &str, loss: &str) -> Said {
+    let deid = format!("deid {input} --plan dicom-basic --key my.key --out out --overwrite");
+    assert!(run(home, &deid, 2).stderr.contains(loss));
+    let review = format!("review {input} --plan dicom-basic --schema d.toml");
+    run(home, &format!("{review} --by Lin --accept-loss {loss}"), 0);
+    run(home, &format!("{deid} --schema d.toml"), 0)
+}
+
 fn tool(home: &Home, line: &str) -> Command {
     let mut words = line.split(' ');
     let mut command = Command::new(words.next().unwrap());
@@ -149,7 +158,8 @@ fn a_cd_is_checked_against_its_dicomdir_and_its_viewer_is_skipped() {
     assert!(!deid(&home, "cd").stderr.contains("incomplete"));
     assert!(!home.path("out/VIEWER").exists() && !home.path("out/README.TXT").exists());
     fs::remove_file(home.path("cd/S1/IM2")).unwrap();
-    assert_eq!(deid(&home, "cd").stderr.matches("has 1 of its 2 images").count(), 1);
+    let said = deid_without(&home, "cd", "DICOMDIR/missing-1");
+    assert_eq!(said.stderr.matches("has 1 of its 2 images").count(), 1);
     run(&home, "verify out/receipt.json --raw cd --key my.key", 0);
 }
 
@@ -162,7 +172,8 @@ fn studies_that_dcmtk_pushes_are_released_unless_it_aborts() {
         format!("storescu -aec MEDVEIL +sd 127.0.0.1 {}", address.rsplit(':').next().unwrap());
     succeed(&mut tool(&home, &format!("{store} cd/S1 cd/S2")));
     succeed(&mut tool(&home, &format!("{store} --abort cd/S3/IM1")));
-    assert!(deid(&home, "inbox").stderr.contains("transfer of these studies is incomplete"));
+    let said = deid_without(&home, "inbox", ".medveil-incomplete");
+    assert!(said.stderr.contains("transfer of these studies is incomplete"));
     assert_eq!(files(&home.path("out/images")).len(), 4);
 }
 

@@ -32,7 +32,7 @@ use super::recognise::UnknownFile;
 use super::{Format, FormatError, pixel_report};
 use crate::account::assessor_of_patients;
 use crate::error::DatasetError;
-use crate::losses::Loss;
+use crate::losses::{Loss, gaps, search};
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
 use crate::request::Request;
@@ -288,6 +288,11 @@ impl RecordFormat for ImageRun {
             dropped_records: Vec::new(),
             origins: Some(done.origins),
         };
+        // The loss has the same size as in a review, which also sees the images that rules drop.
+        if pixels.without_pixels > 0 && request.settled.is_empty() {
+            let found = search::in_images(&source.images, job)?;
+            changes.losses.extend(found.into_iter().filter(|loss| loss.file == gaps::PIXELS));
+        }
         changes.warnings.extend(lost_documents(self.executor.take_lost_documents()));
         crate::studies::completeness::check(&source.images, &folder, &mut changes)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;

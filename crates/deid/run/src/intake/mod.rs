@@ -30,6 +30,7 @@ use self::entry::InputFile;
 pub(super) use self::entry::{head, quote_as_recorded};
 use crate::formats::{images, sheets};
 use crate::layouts::{Layouts, reading};
+use crate::losses::Loss;
 use crate::source::{SourceError, Sources, UnreadableFile, holds_data, is_data, read_error};
 use crate::spool;
 use crate::spool::SpoolFile;
@@ -236,9 +237,7 @@ impl Intake<'_> {
                 Ok(_) if crate::secret_files::is_folder_of_records(&path) => {}
                 Ok(_) if found.file_name() == INCOMPLETE_FOLDER => {
                     if path.read_dir().is_ok_and(|mut held| held.next().is_some()) {
-                        let en = "not released: the transfer of these studies is incomplete";
-                        let zh = "未发布：其中的检查尚未传输完整";
-                        self.sources.explain(&name, Words { en: en.into(), zh: zh.into() });
+                        self.sources.gaps.push(Loss::of_transfer(name.clone(), &path));
                         self.sources.skip(&path, name);
                     }
                 }
@@ -285,6 +284,7 @@ impl Intake<'_> {
         }
         if !self.as_stored {
             for table in parts::take_tables(root, &mut entries) {
+                self.sources.gaps.extend(table.gap());
                 self.sources.files.push(table.into_source(&self.sources.layouts)?);
             }
         } else if self.scope == Scope::ByContent {

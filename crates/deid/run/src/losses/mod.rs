@@ -3,8 +3,10 @@
 //! | module | job |
 //! |---|---|
 //! | `search` | tells a file's fault from other errors, and finds the losses without a run |
+//! | `gaps` | what an input shows that it lacks: parts of a table, images, pixels |
 //! | `names` | refuses text whose cleaning needs the names in a lost file |
 
+pub(crate) mod gaps;
 pub(crate) mod names;
 pub(crate) mod search;
 
@@ -18,7 +20,7 @@ use crate::error::DatasetError;
 use crate::request::Request;
 use crate::source::Source;
 
-/// A file of the input that holds data, and cannot be read.
+/// A file of the input that holds data and cannot be read, or a gap that the input shows.
 #[derive(Clone, Debug)]
 pub struct Loss {
     /// Its name in the input. It may identify a patient, so only the steward sees it.
@@ -149,13 +151,20 @@ pub fn accept_losses(
 ) -> Result<Vec<AcceptedLoss>, DatasetError> {
     let sources = crate::prepare::for_run(request, job)?;
     let images = sources.files.iter().flat_map(|source| source.images());
-    let sizes: std::collections::BTreeMap<&str, u64> = (sources.files.iter())
+    let found;
+    let mut sizes: std::collections::BTreeMap<&str, u64> = (sources.files.iter())
         .filter(|source| source.images().is_empty())
         .map(|source| (source.input_name(), source.size))
         .chain(images.map(|image| (image.name.as_str(), image.size)))
         .chain(sources.unreadable.iter().map(|file| (file.name.as_str(), file.size)))
         .chain(sources.empty.iter().map(|name| (name.as_str(), 0)))
         .collect();
+
+    // A gap is no file, and only a search finds it.
+    if !files.iter().all(|file| sizes.contains_key(file.as_str())) {
+        found = search::find_losses(request, job)?;
+        sizes.extend(found.iter().map(|loss| (loss.file.as_str(), loss.bytes)));
+    }
 
     let accept = |given: &String| {
         let path = paths::with_slashes(given.as_ref());

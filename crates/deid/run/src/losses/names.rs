@@ -34,6 +34,10 @@ pub(crate) enum NameSource {
     Record,
     /// That of one patient, whom the other images of its folder name too.
     Image,
+    /// Those that the columns of its table have.
+    Part,
+    /// Nobody's: it holds only pixels.
+    Bulk,
 }
 
 impl NameSource {
@@ -82,7 +86,8 @@ pub(crate) fn require_names(
             {
                 table.columns.iter().any(is_personal).then_some(*first_text)
             }
-            NameSource::None | NameSource::Note => None,
+            NameSource::None | NameSource::Note | NameSource::Bulk => None,
+            NameSource::Part => part_names_people(loss, all, &read).then_some(*first_text),
             NameSource::Unknown => Some(*first_text),
             NameSource::Image if dependent.is_some() && has_sibling(loss, sources, released) => {
                 None
@@ -183,6 +188,15 @@ fn is_personal_kind(kind: Kind) -> bool {
     kind.class() == Class::DirectIdentifier
         && kind.namespace() != Kind::PatientId.namespace()
         && !matches!(kind, Kind::DeviceId | Kind::Url)
+}
+
+/// Whether the table that lacks a part has names. One that was not read may have any.
+fn part_names_people(loss: &Loss, sources: &Sources, read: &Schema) -> bool {
+    let name = loss.file.rsplit_once('/').map(|(table, _)| table);
+    let mut all = sources.files.iter().chain(&sources.unlisted);
+    let source = all.find(|source| Some(source.input_name()) == name);
+    let table = source.and_then(|source| read.table(&source.name));
+    table.is_none_or(|table| table.columns.iter().any(is_personal))
 }
 
 /// Whether a readable image lies in the same folder.

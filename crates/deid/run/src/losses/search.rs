@@ -7,6 +7,7 @@ use medveil_deid_core::delivery::DeliveryTerms;
 use medveil_deid_core::detect::Options;
 use medveil_deid_core::error::Trouble;
 use medveil_deid_core::job::Job;
+use medveil_dicom::Image;
 use medveil_documents::DocumentError;
 use medveil_errors::{Coded, Message, message};
 use medveil_fhir::{FhirFileError, RecordFault};
@@ -14,8 +15,8 @@ use medveil_hl7::{Fault, FileError};
 use medveil_schema::{Schema, Table};
 use medveil_scratch::Content;
 
-use super::Loss;
 use super::names::NameSource;
+use super::{Loss, gaps};
 use crate::error::{DatasetError, is_malformed};
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, messages, texts};
@@ -84,9 +85,7 @@ pub(crate) fn take_probed(
     let mut losses = Vec::new();
     for source in std::mem::take(&mut sources.files) {
         if source.format == Format::Dicom {
-            medveil_dicom::find_damaged(source.images(), job, &mut |image, error| {
-                losses.push(Loss::of_image(image, error.to_message()));
-            })?;
+            losses.extend(in_images(source.images(), job)?);
             sources.files.push(source);
         } else if let Some(cause) = probe(request, &source, job)? {
             losses.push(Loss::of_source(&source, cause));
@@ -94,6 +93,17 @@ pub(crate) fn take_probed(
             sources.files.push(source);
         }
     }
+    Ok(losses)
+}
+
+/// The damaged images, and one loss for those without pixels.
+pub(crate) fn in_images(images: &[Image], job: &Job<'_>) -> Result<Vec<Loss>, DatasetError> {
+    let (mut losses, mut without_pixels) = (Vec::new(), Vec::new());
+    medveil_dicom::find_damaged(images, job, &mut |image, error| match error.fault {
+        medveil_dicom::Fault::NoPixels => without_pixels.push(image.clone()),
+        _ => losses.push(Loss::of_image(image, error.to_message())),
+    })?;
+    losses.extend(Loss::of_pixels(&without_pixels));
     Ok(losses)
 }
 
@@ -105,12 +115,13 @@ pub fn find_losses(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Loss>, Da
     let mut sources = prepare::for_run(request, job)?;
     let known = request.study.extract().map(|it| it.schema().tables()).unwrap_or_default();
     let mut losses = take_listed(&mut sources, known);
+    losses.extend(gaps::take(&mut sources)?);
     losses.extend(take_probed(request, &mut sources, job)?);
     Ok(losses)
 }
 
-/// The damaged images of a dataset's `sources`, and the images without a header that a PACS has
-/// left in its `folder`. Any other fault keeps a node from registering the dataset at all.
+/// The damaged and missing images of a dataset's `sources`, and what a PACS has left unfinished or
+/// without a header in its `folder`.
 ///
 /// # Errors
 /// A file cannot be opened.
@@ -121,10 +132,10 @@ pub fn lost_images(
 ) -> Result<Vec<Loss>, DatasetError> {
     let mut losses = Vec::new();
     for source in sources.iter().filter(|source| source.format == Format::Dicom) {
-        medveil_dicom::find_damaged(source.images(), job, &mut |image, error| {
-            losses.push(Loss::of_image(image, error.to_message()));
-        })?;
-        for file in crate::discover_plain(&[folder.to_owned()])?.skipped {
+        losses.extend(in_images(source.images(), job)?);
+        let mut found = crate::discover_plain(&[folder.to_owned()])?;
+        losses.extend(gaps::take(&mut found)?);
+        for file in found.skipped {
             if ends_in(Path::new(&file), &[crate::intake::HEADLESS_IMAGE]) {
                 let bytes =
                     Content::open(folder.join(&file)).and_then(|it| it.size()).unwrap_or_default();
@@ -159,6 +170,7 @@ pub(crate) fn scan_readable(
 ) -> Result<(Vec<Scanned>, ScannedInputs), DatasetError> {
     let mut found = prepare::list(inputs, Layouts::new(dictionary), job.hints.delimiter, false)?;
     let (mut unreadable, mut first_error) = (take_listed(&mut found, dictionary.tables()), None);
+    unreadable.extend(gaps::take(&mut found)?);
     let (mut files, mut sources) = (Vec::new(), Vec::new());
     for source in found.files {
         match scan_checked(&source, options, job) {

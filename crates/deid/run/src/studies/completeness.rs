@@ -5,12 +5,12 @@ use std::io;
 use std::path::Path;
 
 use medveil_dicom::Image;
-use medveil_dicom::exchange::{Instance, directory_entries};
+use medveil_dicom::exchange::Instance;
 use medveil_errors::{Message, phrase};
 use medveil_report::Warning;
-use medveil_scratch::Content;
 
 use super::layout::image_names;
+use crate::losses::gaps::listed_in;
 use crate::records::SourceChanges;
 
 /// Adds warnings about the studies in `folder`, which were made from `inputs`. The warnings are
@@ -30,13 +30,9 @@ pub(crate) fn check(
     // The order of the original UIDs could reveal the order of the studies in time.
     let mut studies = Vec::from_iter(studies.into_values());
     studies.sort_by_key(|study| study.released_as);
-    let mut absent = 0;
     for study in studies {
         let (found, expected) = (study.released.len(), study.expected.len());
-        let Some(uid) = study.released_as else {
-            absent += usize::from(study.folders.is_empty());
-            continue;
-        };
+        let Some(uid) = study.released_as else { continue };
         let words = if found < expected {
             phrase!(
                 "study {uid} is incomplete: the release has {found} of its {expected} images",
@@ -51,13 +47,6 @@ pub(crate) fn check(
             continue;
         };
         warn(changes, Warning::INCOMPLETE_STUDY, words);
-    }
-    if absent > 0 {
-        let note = phrase!(
-            "studies that a DICOMDIR lists but the input lacks: {absent}",
-            "DICOMDIR 中列出但输入中没有的检查：{absent} 项"
-        );
-        changes.notes.push(note.into());
     }
     Ok(())
 }
@@ -109,12 +98,7 @@ impl<'a> StudyInventory<'a> {
 
     /// Adds the entries of a DICOMDIR. Returns `false` for any other file.
     fn add_directory(&mut self, file: &Image) -> io::Result<bool> {
-        const MAX_DIRECTORY: u64 = 128 << 20;
-        let mut bytes = Vec::new();
-        if file.size <= MAX_DIRECTORY {
-            io::copy(&mut Content::open(&file.path)?, &mut bytes)?;
-        }
-        let Some(entries) = directory_entries(&bytes) else { return Ok(false) };
+        let Some(entries) = listed_in(file)? else { return Ok(false) };
         for (study, instance) in entries {
             self.studies.entry(study).or_default().expected.insert(instance);
         }

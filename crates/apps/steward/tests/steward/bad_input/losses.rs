@@ -139,3 +139,74 @@ fn a_table_of_which_nothing_leaves_still_gives_its_names() {
     assert!(notes.contains("咳嗽") && !GIVEN.iter().any(|name| notes.contains(name)), "{notes}");
     home.ok(&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"]);
 }
+
+/// The run stops at this loss, and goes on once it is accepted.
+#[track_caller]
+fn assert_waits_for(home: &Home, loss: &str) {
+    assert_ends(&deid(home), 2, &format!("{loss}: "));
+    assert_ends(&review(home, &[]), 2, &format!("{loss}: "));
+    assert_ends(&review(home, &["--accept-loss", loss]), 0, "lost, as Lin accepted");
+    assert_ends(&deid(home), 0, &format!("{loss}: lost, as Lin accepted"));
+}
+
+/// An element in explicit little endian, with a short length.
+fn element(group: u16, number: u16, vr: &str, value: &[u8]) -> Vec<u8> {
+    let length = (value.len() as u16).to_le_bytes();
+    [&group.to_le_bytes(), &number.to_le_bytes(), vr.as_bytes(), &length, value].concat()
+}
+
+/// A DICOMDIR that lists one image.
+fn directory(instance: &[u8]) -> Vec<u8> {
+    let syntax = element(0x02, 0x10, "UI", b"1.2.840.10008.1.2.1\0");
+    let mut file = [&[0; 128][..], b"DICM", &syntax].concat();
+    // The offset and the head of the sequence have 12 bytes each.
+    let first = file.len() as u32 + 24;
+    file.extend(element(0x04, 0x1200, "UL", &first.to_le_bytes()));
+    let record = element(0x04, 0x1511, "UI", instance);
+    file.extend(b"\x04\0\x20\x12SQ\0\0");
+    file.extend((record.len() as u32 + 8).to_le_bytes());
+    file.extend(b"\xfe\xff\0\xe0");
+    file.extend((record.len() as u32).to_le_bytes());
+    [file, record].concat()
+}
+
+#[test]
+fn images_that_a_dicomdir_lists_but_the_input_lacks_are_a_loss() {
+    let home = export();
+    home.write("raw/IM1", phantom(0, false));
+    home.write("raw/DICOMDIR", directory(b"1.2.34"));
+    assert_waits_for(&home, "DICOMDIR/missing-1");
+}
+
+#[test]
+fn images_without_their_pixels_are_a_loss() {
+    let home = export();
+    let image = phantom(0, false);
+    let pixels = image.windows(6).position(|bytes| bytes == b"\xe0\x7f\x10\0OW").unwrap();
+    home.write("raw/IM1", &image[..pixels]);
+    assert_waits_for(&home, "pixel-data");
+
+    home.write("raw/IM2", &image[..pixels]);
+    assert_ends(&deid(&home), 2, "pixel-data: ");
+}
+
+#[test]
+fn an_unfinished_transfer_from_a_pacs_is_a_loss() {
+    let home = export();
+    std::fs::create_dir_all(home.path("raw/.medveil-incomplete/study")).unwrap();
+    home.write("raw/.medveil-incomplete/study/a.dcm", phantom(0, false));
+    assert_waits_for(&home, ".medveil-incomplete");
+}
+
+#[test]
+fn a_number_that_the_parts_of_a_table_skip_is_a_loss() {
+    let home = export();
+    std::fs::create_dir(home.path("raw/pulse")).unwrap();
+    for number in 0..3 {
+        let rows = table("patient_id,pulse", |at| (60 + at + number).to_string());
+        home.write(&format!("raw/pulse/part-{number}.csv"), rows);
+    }
+    assert_eq!(review(&home, &["--confirm", "all"]).code, Some(0));
+    std::fs::remove_file(home.path("raw/pulse/part-0.csv")).unwrap();
+    assert_waits_for(&home, "pulse.csv/part-0");
+}

@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_first_part_is_a_warning_where_writers_start_at_zero() {
+    fn a_lost_first_part_is_a_gap_where_writers_start_at_zero() {
         let spark = "part-0000#-3f2b8c1e-1111-4222-8333-444455556666-c000.parquet";
         for pattern in [spark, "part-#.parquet", "0000000#.parquet"] {
             assert_eq!(warning(pattern, ["0", "1"]), None);

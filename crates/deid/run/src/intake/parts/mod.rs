@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::error::Trouble;
-use medveil_errors::{Message, phrase};
+use medveil_errors::{Message, message, phrase};
 use medveil_report::Warning;
 use medveil_table::ParquetTable;
 
@@ -19,6 +19,7 @@ use super::declared;
 use super::entry::InputFile;
 use crate::formats::Format;
 use crate::layouts::{Layouts, reading};
+use crate::losses::Loss;
 use crate::source::{Source, SourceError, invalid, read_error};
 use crate::spool::SpoolFile;
 
@@ -64,6 +65,13 @@ pub(super) fn take_tables(root: &Path, entries: &mut Vec<InputFile>) -> Vec<Part
 }
 
 impl PartFolder {
+    /// The loss of a part whose number is skipped. Only a person knows whether it was ever written.
+    pub(super) fn gap(&self) -> Option<Loss> {
+        let number = complete::check(self).ok()??;
+        let bytes = self.parts.iter().map(|part| part.size().unwrap_or_default()).sum();
+        Some(Loss::of_part(&self.name, number, bytes))
+    }
+
     /// Fails if a part is missing, is damaged or has other columns than the rest.
     pub(super) fn into_source(self, layouts: &Layouts) -> Result<Source, SourceError> {
         let fail = |error| read_error(&self.path, error);
@@ -118,8 +126,9 @@ pub(crate) fn warnings(source: &Source) -> impl Iterator<Item = Warning> {
     gap.into_iter().chain(zone)
 }
 
-pub(super) fn missing_part(number: u32) -> Message {
-    phrase!(
+pub(crate) fn missing_part(number: u32) -> Message {
+    message!(
+        "input.part_missing",
         "part number {number} is missing; unless the writer skipped that number, the table is \
          incomplete",
         "缺少编号为 {number} 的分片；除非写入时本就跳过了该编号，否则表不完整"
