@@ -38,7 +38,7 @@ pub(super) use code_page::MisreadNames;
 pub(super) use delimiters::{follow_delimiter, misread_table};
 pub(super) use headers::correct_reading;
 pub(super) use side_files::is_housekeeping;
-pub(super) use unsupported::HEADLESS_IMAGE;
+pub(super) use unsupported::{GENOMES, HEADLESS_IMAGE};
 
 mod archive;
 mod code_page;

@@ -19,6 +19,9 @@ const TEXT_FORMATS: [(&str, &str); 6] = [
     ("BEGIN:VCALENDAR", "iCalendar"),
 ];
 
+/// Those among them that hold the genomes of patients.
+pub(crate) const GENOMES: [&str; 2] = ["VCF", "SAM"];
+
 /// XML formats with a mark of their root element.
 const XML_FORMATS: [(&str, &str); 3] = [
     ("\"http://hl7.org/fhir\"", "FHIR XML"),
@@ -81,10 +84,10 @@ pub(super) fn note_skipped(
     }
 }
 
-/// Whether a recipient would miss such a file. Genomes, contacts and calendars are no part of any
-/// release.
+/// Whether a recipient would miss such a file. Gene annotations, contacts and calendars are no
+/// records of patients.
 fn is_clinical_record(format: &str) -> bool {
-    XML_FORMATS.iter().any(|(_, name)| *name == format)
+    GENOMES.contains(&format) || XML_FORMATS.iter().any(|(_, name)| *name == format)
 }
 
 fn explanation(format: &str) -> Words {

@@ -36,7 +36,7 @@ pub(crate) enum NameSource {
     Image,
     /// Those that the columns of its table have.
     Part,
-    /// Nobody's: it holds only pixels.
+    /// Nobody's: it holds pixels or a genome.
     Bulk,
 }
 

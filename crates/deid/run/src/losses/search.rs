@@ -37,6 +37,8 @@ pub(crate) fn take_listed(sources: &mut Sources, known: &[Table]) -> Vec<Loss> {
             NameSource::Note
         } else if ends_in(Path::new(&file.name), &[crate::intake::HEADLESS_IMAGE]) {
             NameSource::Image
+        } else if is_genome(&file.error) {
+            NameSource::Bulk
         } else {
             NameSource::Unknown
         };
@@ -297,6 +299,10 @@ fn malformed(error: &DatasetError) -> Option<(&str, &dyn Coded)> {
 
 fn is_document(name: &str) -> bool {
     ends_in(Path::new(name), &["doc", "docm", "docx", "pdf", "rtf"])
+}
+
+fn is_genome(error: &SourceError) -> bool {
+    matches!(error, SourceError::Later { format, .. } if crate::intake::GENOMES.contains(format))
 }
 
 fn without_path(error: &SourceError, name: &str) -> Message {

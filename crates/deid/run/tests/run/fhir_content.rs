@@ -227,10 +227,10 @@ fn a_study_has_one_new_uid_in_tables_and_resources() {
 }
 
 #[test]
-fn a_vcf_is_skipped_and_not_taken_for_a_table() {
-    let vcf = "##fileformat=VCFv4.3\n#CHROM\tPOS\tID\tS_Ilse\n1\t10\t.\t0/1\n1\t20\t.\t0/0\n";
-    let Release { warnings, folder, .. } = release(SAFE_HARBOR, &[], &[("calls.tsv", vcf)]);
-    assert!(!folder.path().join("out/calls.tsv").exists());
+fn gene_annotations_are_skipped_and_not_taken_for_a_table() {
+    let gff = "##gff-version 3\n1\t.\tgene\t10\t20\n1\t.\texon\t10\t15\n";
+    let Release { warnings, folder, .. } = release(SAFE_HARBOR, &[], &[("genes.tsv", gff)]);
+    assert!(!folder.path().join("out/genes.tsv").exists());
     assert!(!warnings.contains("incomplete"), "{warnings}");
 }
 

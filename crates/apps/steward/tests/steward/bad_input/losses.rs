@@ -210,3 +210,14 @@ fn a_number_that_the_parts_of_a_table_skip_is_a_loss() {
     std::fs::remove_file(home.path("raw/pulse/part-0.csv")).unwrap();
     assert_waits_for(&home, "pulse.csv/part-0");
 }
+
+#[test]
+fn a_vcf_is_a_loss_under_any_name_and_is_never_taken_for_a_table() {
+    let vcf = "##fileformat=VCFv4.3\n#CHROM\tPOS\tID\tS1\n1\t10\t.\t0/1\n1\t20\t.\t0/0\n";
+    for name in ["calls.vcf", "calls.tsv"] {
+        let home = export();
+        home.write(&format!("raw/{name}"), vcf);
+        assert_waits_for(&home, name);
+        assert!(!home.path("out").join(name).exists());
+    }
+}
