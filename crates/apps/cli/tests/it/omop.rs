@@ -143,3 +143,18 @@ fn a_hospital_is_named_until_its_codes_are_approved() {
     assert!(home.line(ask).all().contains("north: measurement (LOINC): 0 % unmapped"));
     assert!(home.text("answer/coverage.json").contains("\"unmapped-percent\": 0"));
 }
+
+#[test]
+fn a_draft_and_its_proposed_codes_appear_together_or_not_at_all() {
+    let home = Home::new();
+    home.line("synth --split --patients 60 --seed 3 --out data");
+
+    // The draft cannot lie in the folder of the codes, so neither is written.
+    std::fs::create_dir(home.path("taken")).unwrap();
+    home.refused("omop draft data/north --out taken/north.toml --codes taken");
+    assert_eq!(home.path("taken").read_dir().unwrap().count(), 0);
+
+    home.line("omop draft data/north --out north.toml --codes codes");
+    assert!(home.text("north.toml").contains("[code-maps]"));
+    assert!(home.path("codes/measurement.csv").exists());
+}

@@ -9,11 +9,11 @@ use clap::{Args, Subcommand};
 use medveil_deid_core::detect;
 use medveil_errors::{Message, message, phrase};
 use medveil_omop::{BUILT_IN, Mapped, Mapping, Proposals};
-use medveil_run::Stage;
+use medveil_run::{SideFile, Stage};
 use medveil_scratch::Storage;
 use medveil_steward::args::RunArgs;
+use medveil_steward::command::job;
 use medveil_steward::command::plan_file::load_schema;
-use medveil_steward::command::{job, write_new};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use medveil_steward::signals::interruptible;
@@ -143,16 +143,10 @@ fn draft(args: &DraftArgs, job: &Job<'_>, console: &Console) -> Result<(), Failu
     let scan = medveil_run::scan_extract(&args.inputs, &declared, detect::Options::default(), job)?;
     let dictionary = args.schema.as_deref().map(std::path::absolute).transpose();
     let text = medveil_omop::draft(&scan.schema, dictionary.map_err(Failure::invalid)?.as_deref());
-    let stage = args.codes.as_ref().map(|folder| Stage::new(folder, &args.inputs, false));
-    let stage = stage.transpose().map_err(Failure::invalid)?;
-    write_new(&args.out, text.as_bytes(), args.overwrite, false)?;
-    if let Some((folder, stage)) = args.codes.as_deref().zip(stage) {
-        let advice = console.text(
-            "the draft is written; correct it, then run `medveil omop propose`",
-            "草稿已写入；请更正后运行 `medveil omop propose`",
-        );
-        add_proposals(args, &text, (folder, stage), job, console)
-            .inspect_err(|_| console.note(advice))?;
+    let file = SideFile::shared(&args.out, args.overwrite).map_err(Failure::invalid)?;
+    match &args.codes {
+        Some(folder) => publish_with_proposals(args, (file, &text), folder, job, console)?,
+        None => publish_alone(file, &text)?,
     }
     let next = console.text(
         "a draft; check its rules, then run `medveil omop map`",
@@ -161,32 +155,53 @@ fn draft(args: &DraftArgs, job: &Job<'_>, console: &Console) -> Result<(), Failu
     console.print(format_args!("{}: {next}", args.out.display()))
 }
 
-/// Proposes codes for a written draft, and names their files in it.
-fn add_proposals(
+fn publish_alone(file: SideFile, draft: &str) -> Result<(), Failure> {
+    file.with_bytes(draft).and_then(|file| SideFile::publish(&[file])).map_err(Failure::invalid)
+}
+
+/// Proposes codes for a draft, and publishes them together with the draft, which names their files.
+fn publish_with_proposals(
     args: &DraftArgs,
-    draft: &str,
-    (folder, stage): (&Path, Stage),
+    (file, draft): (SideFile, &str),
+    folder: &Path,
     job: &Job<'_>,
     console: &Console,
 ) -> Result<(), Failure> {
-    // A bare file name could be that of a built-in mapping.
-    let file = Path::new(".").join(&args.out);
-    let mapping = Mapping::load(&file.to_string_lossy()).map_err(Failure::invalid)?;
-    let files = medveil_omop::propose(&args.inputs, &mapping, stage.path(), job);
-    let files = files.map_err(Failure::invalid)?;
+    let mut stage = Stage::new(folder, &args.inputs, false).map_err(Failure::invalid)?;
+    let waiting = file.path().display().to_string();
+    std::fs::write(file.path(), draft).map_err(Failure::invalid)?;
+    let proposed = Mapping::load(&waiting)
+        .and_then(|mapping| medveil_omop::propose(&args.inputs, &mapping, stage.path(), job));
+
+    let files = match proposed {
+        Ok(files) => files,
+        // Only a person can complete such a draft, so it is the whole result.
+        Err(error) if error.code().starts_with("mapping.") => {
+            publish_alone(file, draft)?;
+            console.note(console.text(
+                "the draft is written; correct it, then run `medveil omop propose`",
+                "草稿已写入；请更正后运行 `medveil omop propose`",
+            ));
+            let shown = args.out.display().to_string();
+            return Err(Failure::invalid(error.map(|text| text.replace(&waiting, &shown))));
+        }
+        Err(error) => return Err(Failure::invalid(error)),
+    };
     if files.is_empty() {
         console.note(console.text("every code is mapped", "所有编码均已映射"));
-        return Ok(());
+        return publish_alone(file, draft);
     }
-    stage.publish_raw_data().map_err(Failure::invalid)?;
 
     let absolute = std::path::absolute(folder).map_err(Failure::invalid)?;
     let lines = code_maps(&files, folder, &absolute, console);
+    let file = file.with_bytes(format!("{draft}{lines}\n")).map_err(Failure::invalid)?;
+    stage.add(file).map_err(Failure::invalid)?;
+    stage.publish_raw_data().map_err(Failure::invalid)?;
     console.note(console.text(
         "Set mappingStatus to APPROVED in each correct row.",
         "请将正确各行的 mappingStatus 改为 APPROVED。",
     ));
-    write_new(&args.out, format!("{draft}{lines}\n").as_bytes(), true, false)
+    Ok(())
 }
 
 fn propose(args: &MapArgs, job: &Job<'_>, console: &Console) -> Result<(), Failure> {
