@@ -5,6 +5,7 @@ use std::io;
 use std::path::Path;
 
 use medveil_errors::Coded;
+use medveil_run::SideFile;
 use medveil_schema::Schema;
 
 use crate::command::plan_file::load_schema;
@@ -12,8 +13,10 @@ use crate::command::write_new;
 use crate::failure::Failure;
 
 /// Replaces the file by what `merge` makes of its present content. Nobody else saves meanwhile.
+/// The file of a sheet appears in the same step.
 pub(super) fn update(
     path: &Path,
+    mut sheet_file: Option<SideFile>,
     mut merge: impl FnMut(Schema) -> Result<Schema, Failure>,
 ) -> Result<(), Failure> {
     loop {
@@ -21,6 +24,11 @@ pub(super) fn update(
         let lock = exists.then(|| lock(path)).transpose();
         let _lock = lock.map_err(|error| Failure::invalid(error.located(path.display())))?;
         let text = merge(load_schema(exists.then_some(path))?)?.to_toml();
+        if let Some(sheet_file) = sheet_file.take() {
+            let dictionary = SideFile::shared(path, exists).and_then(|file| file.with_bytes(text));
+            let files = [sheet_file, dictionary.map_err(Failure::invalid)?];
+            return SideFile::publish(&files).map_err(Failure::invalid);
+        }
         match write_new(path, text.as_bytes(), exists, false) {
             // Somebody else has created it first.
             Err(_) if !exists && path.exists() => {}

@@ -14,12 +14,14 @@ use std::path::Path;
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded, message};
 use medveil_run::sheet::{Sheet, TableCache, Values};
-use medveil_run::{DatasetError, LayoutEditor, MergedDictionary, Request, Run, RunOptions};
+use medveil_run::{
+    DatasetError, LayoutEditor, MergedDictionary, Request, Run, RunOptions, SideFile,
+};
 use medveil_schema::Schema;
 use serde_json::json;
 
+use super::job;
 use super::plan_file::{load_needs, load_plan, load_schema, version_of_study};
-use super::{job, write_new};
 use crate::args::ReviewArgs;
 use crate::console::{Console, printable};
 use crate::failure::Failure;
@@ -69,15 +71,15 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
     ];
     let has_answers = args.read_sheet.is_some() || lists.iter().any(|list| !list.is_empty());
     let is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal();
-    if let Some(path) = &args.write_sheet {
-        review.write_sheet(path)?;
-    } else if !args.json {
+    let sheet_file =
+        args.write_sheet.as_deref().map(|path| review.stage_sheet(path)).transpose()?;
+    if sheet_file.is_none() && !args.json {
         match is_interactive && args.schema.is_some() && !has_answers {
             true => prompt::run(&mut review)?,
             false => display::sheet(&review.sheet, has_answers, console)?,
         }
     }
-    review.save()?;
+    review.save_with(sheet_file)?;
     let sheet = &review.sheet;
     if args.json {
         return console.json(&json!({
@@ -118,11 +120,16 @@ impl Review<'_> {
 
     /// Saves this review's edits into the file as it is now, which others may have changed.
     fn save(&mut self) -> Result<(), Failure> {
+        self.save_with(None)
+    }
+
+    /// The same, together with the file of a sheet: both are written, or neither.
+    fn save_with(&mut self, sheet_file: Option<SideFile>) -> Result<(), Failure> {
         let is_changed = self.dictionary != self.saved;
         let Some(path) = self.args.schema.as_ref().filter(|it| is_changed || !it.exists()) else {
-            return Ok(());
+            return SideFile::publish(sheet_file.as_slice()).map_err(Failure::invalid);
         };
-        file::update(path, |latest| {
+        file::update(path, sheet_file, |latest| {
             let merged =
                 MergedDictionary::new(&self.saved, &latest, &self.dictionary).into_agreed();
             self.update(merged.map_err(|error| Failure::invalid(error.located(path.display())))?)?;
@@ -133,7 +140,7 @@ impl Review<'_> {
         Ok(())
     }
 
-    fn write_sheet(&self, path: &Path) -> Result<(), Failure> {
+    fn stage_sheet(&self, path: &Path) -> Result<SideFile, Failure> {
         let (language, is_secret) = (self.console.language(), self.args.with_values);
         let values = if is_secret { Values::Real } else { Values::Masked };
         let ends_in = |end| path.extension().is_some_and(|own| own.eq_ignore_ascii_case(end));
@@ -159,7 +166,11 @@ impl Review<'_> {
             Err(message!("sheet.invalid", "must end in .xlsx or .csv", "须以 .xlsx 或 .csv 结尾"))
         };
         let bytes = bytes.map_err(|error| Failure::invalid(error.located(path.display())))?;
-        write_new(path, &bytes, false, is_secret)
+        let file = match is_secret {
+            true => SideFile::private(path, false),
+            false => SideFile::shared(path, false),
+        };
+        file.and_then(|file| file.with_bytes(bytes)).map_err(Failure::invalid)
     }
 }
 
