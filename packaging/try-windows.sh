@@ -30,12 +30,16 @@ test_packed_tables_and_notes_equal_those_of_linux() {
   gzip <in/patients.csv >packed/patients.csv.gz
   python3 -m zipfile --create packed/export.zip in/diagnoses.csv
   printf '患者张三，电话13812345678。\r\n血糖稳定。\n' >notes/nursing/note.txt
+  # A pipe takes no draft, and a rule for each column that leaves confirms a table.
+  printf '%s\n' '[plan]' 'name = "own"' 'version = 1' 'release-model = "controlled"' \
+    '[[rule]]' 'match.column = "patient_id"' 'action = "pseudonymize"' >own.toml
   for system in linux windows; do
     mkdir "$system"
     for input in packed/*; do
       "${!system}" "${deid[@]}" "$input" --study "$input" --out "$system/$input"
     done
-    "${!system}" "${deid[@]}" - --out "$system/piped" --stdout <in/labs.csv >"$system/piped.csv"
+    "${!system}" deid - --plan own.toml --key hospital.key --out "$system/piped" --stdout \
+      <in/labs.csv >"$system/piped.csv"
     "${!system}" clean-text notes --out "$system/notes" --explain "$system/why.jsonl"
     rm -r hospital.key.studies
   done

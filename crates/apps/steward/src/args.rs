@@ -176,7 +176,7 @@ pub struct DeidArgs<LinkArgs: Args> {
     /// Also write the released tables, but no draft, to a database: odbc:DSN=..
     #[arg(long, value_name = "DATABASE")]
     pub into: Option<String>,
-    /// Also write the released data to standard output (one input file only)
+    /// Also write the released data, but no draft, to standard output (one file only)
     #[arg(long, conflicts_with = "json")]
     pub stdout: bool,
     /// Write images as PATIENT/STUDY/SERIES/INSTANCE.dcm, by their released Patient ID

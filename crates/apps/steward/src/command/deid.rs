@@ -59,9 +59,9 @@ pub(super) fn folders(args: &DeidArgs<impl Args>) -> OutputFolders<'_> {
     }
 }
 
-/// A table in a database has no receipt that could mark it as a draft.
+/// A table in a database or a pipe has no receipt that could mark it as a draft.
 fn refuses_draft(args: &DeidArgs<impl Args>) -> bool {
-    args.require_confirmed || args.into.is_some()
+    args.require_confirmed || args.into.is_some() || args.stdout
 }
 
 const STAGES: [(&str, &str); 3] = [

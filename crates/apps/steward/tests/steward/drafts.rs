@@ -157,3 +157,11 @@ fn a_withdrawal_takes_no_other_row_from_a_draft_whose_headers_name_their_joins()
     assert_eq!(results("patient_id,visit_id", both, true).len(), 59);
     assert_eq!(results("visit_id", |visit, _| visit.to_string(), true).len(), 59);
 }
+
+#[test]
+fn a_pipe_takes_no_draft() {
+    let home = clinic();
+    let said = run(&home, &format!("deid visits.csv {PLAN} --stdout"));
+    assert!(said.stderr.contains("nobody has confirmed"), "{}", said.all());
+    assert!(said.code != Some(0) && said.stdout.is_empty() && !home.path("draft").exists());
+}

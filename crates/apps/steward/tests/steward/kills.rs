@@ -65,6 +65,10 @@ fn a_run_that_is_killed_with_all_files_staged_leaves_no_name_and_can_be_repeated
     let plain = Command::new("gzip").arg("-d").arg(home.path("in/a.csv.gz")).status();
     assert!(plain.unwrap().success());
 
+    // A pipe takes no draft.
+    let rule = "\n[[rule]]\nmatch = { column = 'ward' }\naction = 'keep'\n";
+    home.write("plan.toml", home.text("plan.toml") + rule);
+
     // The release is larger than a pipe holds, so the run waits just before its commit.
     let mut run = start(&home, &format!("{DEID} --stdout"));
     run.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();

@@ -73,7 +73,11 @@ fn a_pipe_is_read_as_a_file_is() {
 fn a_pipe_gets_the_released_table_and_nothing_else() {
     let home = Home::new();
     home.write("t.csv", CSV);
-    let release = ["deid", "t.csv", "--plan", "plan.toml", "--key", "k.key", "--out"];
+
+    // Rules for all columns that leave confirm the table.
+    let plan = home.text("plan.toml").replace("unmatched = \"keep\"", "");
+    home.write("own.toml", plan.replace("*_date", "visit_date"));
+    let release = ["deid", "t.csv", "--plan", "own.toml", "--key", "k.key", "--out"];
     let said = home.run(&[&release[..], &["one", "--stdout"]].concat());
     assert_eq!((said.code, said.stdout), (Some(0), home.text("one/t.csv")));
     home.write("u.csv", CSV);
