@@ -165,3 +165,13 @@ fn a_pipe_takes_no_draft() {
     assert!(said.stderr.contains("nobody has confirmed"), "{}", said.all());
     assert!(said.code != Some(0) && said.stdout.is_empty() && !home.path("draft").exists());
 }
+
+#[test]
+fn the_refusal_for_a_needed_open_column_says_how_to_answer() {
+    let home = clinic();
+    home.write("needs.toml", "[variables]\nx1 = 'default'\nglucose = 'default'\n");
+    for need in ["--needs needs.toml", "--need x1"] {
+        let said = run(&home, &format!("deid visits.csv {need}")).all();
+        assert!(said.contains("the column is open") && said.contains("review --set"), "{said}");
+    }
+}

@@ -23,6 +23,7 @@ pub(crate) struct Delivery<'a> {
 
 #[derive(Clone, Copy)]
 enum Cause {
+    Open,
     Risk,
     Unreadable,
     PartialDate,
@@ -60,6 +61,9 @@ impl Delivery<'_> {
     fn loss(&self, variable: &Variable, need: &Precision) -> (u64, Cause) {
         let (plan, all) = (self.request.plan, variable.entry.all);
         let report = self.reports.iter().find(|file| file.path == variable.source);
+        if self.column(variable).is_some_and(|column| column.open) {
+            return (100, Cause::Open);
+        }
         if report.is_some_and(|file| file.is_emptied(&variable.name)) {
             return (100, Cause::Risk);
         }
@@ -123,6 +127,12 @@ impl Delivery<'_> {
 impl Cause {
     fn explain(self, percent: u64) -> Message {
         let cause = match self {
+            Cause::Open => phrase!(
+                "because the column is open: it may identify, and nobody has answered for it; \
+                 answer with `medveil review --set TABLE.COLUMN=keep`, take it off the list",
+                "该列可能识别个人，且尚无人答复；可用 `medveil review --set 表.列=keep` 答复，\
+                 将其移出清单"
+            ),
             Cause::Risk => phrase!(
                 "to keep the plan's limit of risk; take it or another variable off the list, add \
                  patients",

@@ -38,7 +38,21 @@ pub(super) fn check_names(
         if !headers().any(|header| is_meant(&header)) {
             names::find(&all, name)?;
         }
-        if headers().filter(is_meant).all(|header| header.is_removed) {
+        if !headers().filter(is_meant).all(|header| header.is_removed) {
+            continue;
+        }
+        if headers().filter(is_meant).any(|header| header.is_open) {
+            refusals.push(Words {
+                en: format!(
+                    "`{name}` is needed, but the column is open: it may identify, and nobody has \
+                     answered for it; answer with `medveil review --set TABLE.COLUMN=keep`"
+                ),
+                zh: format!(
+                    "“{name}”是必需列，但该列可能识别个人，且尚无人答复；\
+                     请用 `medveil review --set 表.列=keep` 答复"
+                ),
+            });
+        } else {
             refusals.push(Words {
                 en: format!(
                     "`{name}` is needed, but the plan's rules remove it because it can identify a \

@@ -66,6 +66,8 @@ pub(super) struct ColumnHeader {
     pub(super) kind: Option<String>,
     /// Whether the rules remove or mask its values.
     pub(super) is_removed: bool,
+    /// Whether a draft leaves it out until somebody answers for it.
+    pub(super) is_open: bool,
     /// Whether it has shifted dates of events.
     pub(super) is_date: bool,
     pub(super) is_death: bool,
@@ -328,6 +330,7 @@ impl ObservedColumn {
     /// Its header in a table that has no other columns than observed ones.
     pub(super) fn header(&self) -> ColumnHeader {
         ColumnHeader {
+            is_open: false,
             name: self.name.clone(),
             kind: self.kind.clone(),
             is_removed: false,
@@ -622,6 +625,7 @@ fn with_gaps(runs: Vec<Range<usize>>, rows: usize) -> impl Iterator<Item = Range
 }
 
 fn headers(binding: &Binding) -> Vec<ColumnHeader> {
+    let entries = binding.model.as_ref().map_or(&[][..], |model| &model.table.columns[..]);
     let header = |(at, column): (usize, &crate::BoundColumn)| {
         let (kind, change) = (column.finding.kind, column.change());
         let is_masked = kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier)
@@ -631,6 +635,7 @@ fn headers(binding: &Binding) -> Vec<ColumnHeader> {
             name: column.finding.name.clone(),
             kind: kind.map(|kind| kind.name().to_owned()),
             is_removed: !column.released() || change == Change::Removed || is_masked,
+            is_open: entries.get(at).is_some_and(|entry| entry.open),
             is_date: kind == Some(Kind::EventDate) && change == Change::Shifted,
             is_death: binding.roles[at].has(SourceRole::Death),
             is_key: change.is_token(),
