@@ -13,6 +13,7 @@
 //!   keys/custody/            the node's custody key and share, written by the node: keep a copy
 //!   keys/administrator.key   signs for the organisation; the node does not read it
 //!   keys/recovery.pub        the public keys to which backups are encrypted
+//!   keys/recovery.paths      where their secrets were written
 //!   node-records/            consents, holds and all else that the ledger cannot rebuild
 //!   data/                    the chain and shards; written only by the node
 //! ```

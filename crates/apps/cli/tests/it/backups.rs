@@ -158,8 +158,9 @@ fn only_a_recovery_key_opens_a_backup_under_either_suite() {
         plant_name(&network, 100);
         std::fs::copy(administrator_key(&network), home.path("administrator.key")).unwrap();
         for key in ["first.key", "second.key"] {
-            let made = succeed(home, &format!("node recovery-key --dir {dir} --out {key}"));
+            let made = succeed(home, &format!("node recovery-key --dir {dir} --out new.key"));
             assert!(made.stdout.starts_with(curve), "{}", made.all());
+            std::fs::rename(home.path("new.key"), home.path(key)).unwrap();
         }
         let said = succeed(home, &format!("node backup --dir {dir} --out backup"));
         assert_eq!(said.stderr, "");
@@ -208,6 +209,29 @@ fn without_a_recovery_key_only_current_administrators_open_a_backup_of_a_lost_ho
     }
     succeed(home, &format!("{restore} --recovery-key new.key"));
     assert_planted(&network, 1);
+}
+
+#[test]
+fn every_backup_names_the_keys_that_are_still_on_the_host_and_none_lies_among_the_backups() {
+    let network = Network::new(1);
+    let (home, dir) = (&network.home, network.dir(0));
+    let backups = home.path(".medveil-recovery");
+    std::fs::create_dir(&backups).unwrap();
+    let backup = |name: &str| {
+        succeed(home, &format!("node backup --dir {dir} --out .medveil-recovery/{name}")).stderr
+    };
+
+    // The first place for a spare key is the folder of the backups.
+    assert!(backup("monday").contains("recovery-key"));
+    assert_eq!(backups.read_dir().unwrap().count(), 1);
+
+    succeed(home, &format!("node recovery-key --dir {dir} --out mine.key"));
+    assert!(backup("tuesday").contains("mine.key"));
+    std::fs::remove_file(home.path("mine.key")).unwrap();
+    let said = backup("wednesday");
+    assert!(said.contains(".medveil-recovery") && !said.contains("mine.key"), "{said}");
+    std::fs::remove_dir_all(home.path("network/.medveil-recovery")).unwrap();
+    assert_eq!(backup("thursday"), "");
 }
 
 #[test]

@@ -4,9 +4,13 @@
 //! operator has made one, backups must neither stop nor be lost with the node. So two kinds of key
 //! stand in: those of the administrators, which outlast the host unless they were left on it, and a
 //! spare key outside the node's folder, which outlasts that folder.
+//!
+//! `keys/recovery.paths` notes where each secret was written, so that every backup can tell the
+//! operator about those that are still on the host.
 
 use std::{
-    fs,
+    collections::BTreeSet,
+    fs, io,
     path::{Path, PathBuf},
 };
 
@@ -81,7 +85,9 @@ impl Folder {
         keys.push(key.public());
         let lines = Vec::from_iter(keys.iter().map(PublicKey::to_string)).join("\n");
         let list = self.recovery_keys_file();
-        if let Err(error) = replace(&list, format!("{HEADING}{lines}\n").as_bytes()) {
+        let noted = self.note_place(out);
+        let text = format!("{HEADING}{lines}\n");
+        if let Err(error) = noted.and_then(|()| replace(&list, text.as_bytes())) {
             // Nobody should carry a key to the safe that opens nothing.
             let _ = fs::remove_file(out);
             return Err(Refusal::file(&list, error));
@@ -89,11 +95,24 @@ impl Folder {
         Ok(key.public())
     }
 
-    /// The keys for the next backup. There is at least one that is not in this folder.
+    /// The recovery keys and spare keys that still lie where they were written.
+    ///
+    /// # Errors
+    /// [`Refusal`] if the node's settings cannot be read.
+    pub fn backup_keys_on_host(&self) -> Result<Vec<PathBuf>, Refusal> {
+        let noted = fs::read_to_string(self.places_file()).unwrap_or_default();
+        let mut paths = BTreeSet::from_iter(noted.lines().map(PathBuf::from));
+        paths.extend(self.spare_files(&self.settings()?, &self.genesis()?));
+        Ok(paths.into_iter().filter(|path| path.is_file()).collect())
+    }
+
+    /// The keys for the next backup, which goes into the folder `backups`. There is at least one
+    /// that is not in the node's folder.
     pub(super) fn recipients(
         &self,
         settings: &Settings,
         genesis: &Genesis,
+        backups: &Path,
     ) -> Result<Recipients, Refusal> {
         let keys = self.recovery_keys()?;
         if !keys.is_empty() {
@@ -101,12 +120,21 @@ impl Folder {
         }
         let mut administrators = administrators::read(&self.data())?;
         administrators.retain(wrap::is_usable);
-        let spare = self.spare_key(settings, genesis);
+        let spare = self.spare_key(settings, genesis, backups);
         let is_handed_over = !administrators.is_empty() && !self.administrator_key_file().exists();
         if spare.is_none() && !is_handed_over {
             return Err(Refusal::NoRecoveryKey { path: self.root().display().to_string() });
         }
         Ok(Recipients::StandIns(StandIns { administrators, spare }))
+    }
+
+    fn places_file(&self) -> PathBuf {
+        self.root().join("keys").join("recovery.paths")
+    }
+
+    fn note_place(&self, key: &Path) -> io::Result<()> {
+        let noted = fs::read_to_string(self.places_file()).unwrap_or_default();
+        replace(&self.places_file(), format!("{noted}{}\n", key.display()).as_bytes())
     }
 
     fn recovery_keys_file(&self) -> PathBuf {
@@ -133,8 +161,23 @@ impl Folder {
         Ok(keys)
     }
 
-    /// Finds or makes the spare key in the user's home, or else beside the node's folder.
-    fn spare_key(&self, settings: &Settings, genesis: &Genesis) -> Option<(PublicKey, PathBuf)> {
+    /// Finds or makes the spare key.
+    fn spare_key(
+        &self,
+        settings: &Settings,
+        genesis: &Genesis,
+        backups: &Path,
+    ) -> Option<(PublicKey, PathBuf)> {
+        // Whoever carries a folder of backups away must not get their key with it. A folder
+        // around the node's own has all its secrets anyway.
+        let (backups, root) = (backups.canonicalize().ok()?, self.root().canonicalize().ok()?);
+        let is_apart = |path: &PathBuf| !path.starts_with(&backups) || root.starts_with(&backups);
+        let mut files = self.spare_files(settings, genesis).into_iter().filter(is_apart);
+        files.find_map(|path| Some((read_or_create(&path, genesis).ok()?, path)))
+    }
+
+    /// Where the spare key may lie: in the user's home, or else beside the node's folder.
+    fn spare_files(&self, settings: &Settings, genesis: &Genesis) -> Vec<PathBuf> {
         let name = format!("{}-{:.8}.key", settings.organisation, genesis.chain_id().to_string());
         let beside = self.root().join("..");
         let places = std::env::home_dir().into_iter().chain([beside]);
@@ -143,7 +186,7 @@ impl Folder {
             .filter(|place| is_saved(place, self.root(), settings).is_ok_and(|is_saved| !is_saved))
             .map(|place| place.join(".medveil-recovery").join(&name))
             .filter(|path| path.to_str().is_some())
-            .find_map(|path| Some((read_or_create(&path, genesis).ok()?, path)))
+            .collect()
     }
 }
 

@@ -81,7 +81,7 @@ impl Folder {
             );
             return Err(Refusal::file(out, problem));
         }
-        let recipients = self.recipients(&settings, &genesis)?;
+        let recipients = self.recipients(&settings, &genesis, parent)?;
 
         // Each backup has a data key of its own, which is stored only wrapped.
         let mut rng = crate::custody::rng()?;

@@ -60,10 +60,15 @@ pub struct RecoveryKeyArgs {
 }
 
 pub(super) fn backup(args: &BackupArgs, console: &Console) -> Result<(), Failure> {
-    let saved = Folder::new(&args.dir).backup(&args.out);
+    let folder = Folder::new(&args.dir);
+    let saved = folder.backup(&args.out);
     let Saved { height, stand_ins } = saved.map_err(|refusal| refused(&refusal, console))?;
-    if let Some(stand_ins) = &stand_ins {
-        explain_stand_ins(stand_ins, &args.dir, console);
+    match &stand_ins {
+        Some(stand_ins) => explain_stand_ins(stand_ins, &args.dir, console),
+        None => {
+            let keys = folder.backup_keys_on_host().map_err(|it| refused(&it, console))?;
+            keys.iter().for_each(|key| ask_to_move(key, console));
+        }
     }
     if args.json {
         let has_key = stand_ins.is_none();
@@ -114,6 +119,14 @@ pub(super) fn recovery_key(args: &RecoveryKeyArgs, console: &Console) -> Result<
         format!("请将 {out} 移出本机，并另存一份副本。恢复时须使用此密钥。"),
     ));
     Ok(())
+}
+
+fn ask_to_move(key: &Path, console: &Console) {
+    let key = key.display();
+    console.warn(console.say(
+        format!("{key} opens this node's backups. Move it off this host, apart from them."),
+        format!("{key} 能打开本节点的备份。请将其移出本机，并与备份分开保存。"),
+    ));
 }
 
 /// Says which keys open a backup of a node without a recovery key, and how to make one.
