@@ -70,3 +70,18 @@ fn raw_notes_are_never_taken_for_output() {
     home.write("other/b.txt", "Write to john.roe@example.org [urgent].\n");
     run(&home, "clean-text notes --out other", 2);
 }
+
+#[test]
+fn a_review_writes_its_sheet_and_its_dictionary_together_or_neither() {
+    let home = Home::new();
+    home.write("visits.csv", "patient_id,age,sex\nP1,40,F\nP2,51,M\n");
+    let review = |dictionary: &str| {
+        let start = ["review", "visits.csv", "--plan", "research-cohort"];
+        home.run(&[&start[..], &["--write-sheet", "columns.csv", "--schema", dictionary]].concat())
+    };
+    assert_eq!(review("missing/dictionary.toml").code, Some(2));
+    assert!(!home.path("columns.csv").exists());
+
+    assert_eq!(review("dictionary.toml").code, Some(0));
+    assert!(home.path("columns.csv").exists() && home.path("dictionary.toml").exists());
+}
