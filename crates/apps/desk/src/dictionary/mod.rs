@@ -125,7 +125,7 @@ fn confirmer_field(look: &Look, work: &Work, is_required: bool) -> Markup {
 fn status_mark(look: &Look, status: &Status) -> Markup {
     let title = status.title();
     match status {
-        Status::Open => html! {},
+        Status::Open | Status::Ruled => html! {},
         Status::Confirmed(_) => html! { small .name { "✓ " (look.text(&title)) } },
         _ => html! { div { (mark(Tone::Waiting, look.text(&title))) } },
     }

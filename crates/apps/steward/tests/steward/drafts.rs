@@ -175,3 +175,20 @@ fn the_refusal_for_a_needed_open_column_says_how_to_answer() {
         assert!(said.contains("the column is open") && said.contains("review --set"), "{said}");
     }
 }
+
+#[test]
+fn review_asks_nothing_about_the_columns_that_own_rules_confirm() {
+    let home = clinic();
+    let mut plan = "[plan]\nname = 'own'\nversion = 1\nrelease-model = 'controlled'\n".to_owned();
+    for (column, action) in [("patient_id", "pseudonymize"), ("x1", "keep")] {
+        writeln!(plan, "[[rule]]\nmatch = {{ column = '{column}' }}\naction = '{action}'").unwrap();
+    }
+    home.write("own.toml", &plan);
+    home.write("wild.toml", plan.replace("'x1'", "'x*'"));
+
+    for (plan, is_confirmed) in [("own", true), ("wild", false)] {
+        let review = format!("review visits.csv --plan {plan}.toml");
+        assert_eq!(ok(&home, &format!("{review} --json")).json()["confirmed"], is_confirmed);
+        assert_eq!(ok(&home, &review).all().contains("keep or remove?"), !is_confirmed);
+    }
+}

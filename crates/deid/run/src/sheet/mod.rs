@@ -197,6 +197,8 @@ pub enum Status {
     /// The confirmed dictionary lacks it, so it is withheld.
     New,
     Open,
+    /// The dictionary does not confirm it, but a person's own rules in this plan do.
+    Ruled,
     /// By this person or standard.
     Confirmed(String),
 }
@@ -256,7 +258,7 @@ impl Sheet {
 impl TableLine {
     /// Whether it awaits a person. A table of which the study lists nothing does not.
     pub fn is_open(&self) -> bool {
-        self.is_listed && !self.status.is_confirmed()
+        self.is_listed && !self.status.is_decided()
     }
 
     /// The [id](Entry::id) of one of its columns.
@@ -281,7 +283,7 @@ impl Line {
 
     /// Whether it awaits a person. Its entries agree in that.
     pub fn is_open(&self) -> bool {
-        !self.first().status.is_confirmed() || self.first().is_disputed
+        !self.first().status.is_decided() || self.first().is_disputed
     }
 }
 
@@ -301,11 +303,17 @@ impl Status {
         self.confirmed_by().is_some()
     }
 
+    /// Whether a release under the sheet's plan needs no further answer.
+    pub fn is_decided(&self) -> bool {
+        self.is_confirmed() || *self == Status::Ruled
+    }
+
     pub fn title(&self) -> Words {
         match self {
             Status::Changed => words!("changed, and withheld", "已变化，暂不发布"),
             Status::New => words!("new, and withheld", "新增，暂不发布"),
             Status::Open => words!("not confirmed", "尚未确认"),
+            Status::Ruled => words!("decided by the plan's rules", "已由方案规则决定"),
             Status::Confirmed(by) => match by.strip_prefix(crate::source_dictionary::STANDARD) {
                 Some(standard) => words!("defined by {standard}", "由 {standard} 标准定义"),
                 None => words!("confirmed by {by}", "已由 {by} 确认"),

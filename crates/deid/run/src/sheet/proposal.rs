@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::action::Change;
+use medveil_deid_core::confirmation::Unconfirmed;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::needs::Selection;
 use medveil_errors::Coded;
@@ -59,6 +60,7 @@ impl Sheet {
             open: OpenColumns::new(&model, &samples, &findings),
             parents: parents(model.tables()),
             listed: Selection::new(request.plan, &model),
+            unconfirmed: Unconfirmed::new(request.plan, &model),
         };
         let (mut tables, mut entries, mut notes) = (Vec::new(), Vec::new(), proposer.notes());
         for (at, table) in model.tables().iter().enumerate() {
@@ -108,6 +110,7 @@ struct SheetProposer<'a> {
     open: OpenColumns<'a>,
     parents: BTreeMap<EntryId, EntryId>,
     listed: Selection,
+    unconfirmed: Unconfirmed,
 }
 
 impl<'a> SheetProposer<'a> {
@@ -151,7 +154,8 @@ impl<'a> SheetProposer<'a> {
             .and_then(|link| self.open.assessments.get(&self.key((at, link))))
             .is_some_and(|found| found.evidence.contains(&Clue::SeveralSites));
         let inputs = link.iter().flat_map(|link| &examples[*link]);
-        let status = status(self.fitted.unseen_tables.get(&file), &model.confirmed_by);
+        let is_ruled = self.is_ruled(model);
+        let status = status(self.fitted.unseen_tables.get(&file), &model.confirmed_by, is_ruled);
         let source = self.files.source(at);
         TableLine {
             lasting_name: self.files.lasting_name(&file),
@@ -210,7 +214,11 @@ impl<'a> SheetProposer<'a> {
         let handling = ColumnHandling::new(self.request.plan, table, model);
         let novelty = self.fitted.unseen_columns.get(&(file.clone(), model.name.clone()));
         let of_table = self.fitted.unseen_tables.get(file).filter(|it| **it == DictionaryGap::New);
-        let status = status(novelty.or(of_table), &model.confirmed_by);
+        let is_ruled = self.is_ruled(table)
+            || self.is_listed(place)
+                && model.awaits_confirmation()
+                && !self.unconfirmed.has_column(&table.file, &model.name);
+        let status = status(novelty.or(of_table), &model.confirmed_by, is_ruled);
         let forms = self.samples.forms(&table.file, place.1).usual();
         let distinct = self.samples.distinct(&table.file, place.1);
         let Standing { is_open: needs_answer, is_precaution, suspicion, doubt } =
@@ -256,6 +264,13 @@ impl<'a> SheetProposer<'a> {
         (entry, bulk.filter(|_| is_plain))
     }
 
+    /// Whether a person's own rules cover all of a table that the dictionary does not confirm.
+    fn is_ruled(&self, table: &Table) -> bool {
+        table.confirmed_by.is_none()
+            && self.listed.has_table(&table.file)
+            && !self.unconfirmed.tables.contains(&table.file)
+    }
+
     fn is_listed(&self, place: EntryId) -> bool {
         let (file, column) = self.key(place);
         self.listed.has_column(file, column)
@@ -294,11 +309,16 @@ fn treatment(handling: &ColumnHandling, examples: &[Example]) -> Words {
     }
 }
 
-fn status(novelty: Option<&DictionaryGap>, confirmed_by: &Option<String>) -> Status {
+fn status(
+    novelty: Option<&DictionaryGap>,
+    confirmed_by: &Option<String>,
+    is_ruled: bool,
+) -> Status {
     match (novelty, confirmed_by) {
         (Some(DictionaryGap::New), _) => Status::New,
         (Some(DictionaryGap::Changed), _) => Status::Changed,
         (None, Some(by)) if !by.trim().is_empty() => Status::Confirmed(by.clone()),
+        (None, _) if is_ruled => Status::Ruled,
         (None, _) => Status::Open,
     }
 }

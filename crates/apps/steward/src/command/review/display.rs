@@ -116,7 +116,7 @@ pub(super) fn columns(number: usize, entries: &[Entry], console: &Console) -> St
     rows.extend(first.doubts.iter().map(|doubt| format!("! {}", doubt.in_language(language))));
     let remarks = [
         (
-            first.needs_answer,
+            first.needs_answer && !first.status.is_decided(),
             console.text("? may identify: keep or remove?", "? 可能识别个人：是否发布？"),
         ),
         (
