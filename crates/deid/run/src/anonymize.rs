@@ -91,7 +91,7 @@ pub fn count_at(
     job: &Job<'_>,
 ) -> Result<Table, DatasetError> {
     let found = Discovery::as_stated(&[request.input.to_owned()], &Default::default())?;
-    let mut source = single(request.input, found.report_skipped())?;
+    let mut source = single(request.input, found.without_hidden().report_skipped())?;
     source.table()?;
     cache_heads(std::slice::from_mut(&mut source), job);
     let job = &source.job(job);

@@ -57,6 +57,17 @@ impl Discovery {
         self
     }
 
+    /// Forgets the hidden rows and sheets that the sources [name themselves](Source::hidden).
+    pub(crate) fn without_hidden(mut self) -> Self {
+        let sheets = Vec::from_iter(self.sources.iter().flat_map(|source| &source.hidden.sheets));
+        self.skipped.retain(|skipped| match &skipped.part {
+            Part::HiddenRows(_) => false,
+            Part::HiddenSheet(sheet) => !sheets.contains(&sheet),
+            _ => true,
+        });
+        self
+    }
+
     /// The sources and the skipped parts, for a caller that examines these itself.
     pub fn into_parts(self) -> (Vec<Source>, Vec<Skipped>) {
         (self.sources, self.skipped)

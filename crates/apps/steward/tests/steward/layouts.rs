@@ -96,6 +96,15 @@ fn hidden_rows_stay_behind_until_a_person_answers() {
 }
 
 #[test]
+fn anonymize_tells_of_hidden_rows_once() {
+    let home = home();
+    cohort(&home, hide_ten_rows);
+    let roles = "--quasi-identifiers sex --drop patient_id";
+    let said = ok(&home, &format!("anonymize in/cohort.xlsx {roles} --model k=2 --out a.xlsx"));
+    assert!(said.contains("10 rows are hidden") && !said.contains("hidden rows"), "{said}");
+}
+
+#[test]
 fn a_hidden_column_and_a_hidden_sheet_stay_behind_although_all_is_confirmed() {
     let home = home();
     cohort(&home, |book| {
