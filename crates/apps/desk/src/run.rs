@@ -70,6 +70,8 @@ pub(crate) struct Output {
     pub(crate) images: Vec<Arc<PendingImage>>,
     /// The number of further such images.
     pub(crate) omitted_images: u64,
+    /// Why it is no release, if every image was withheld.
+    pub(crate) all_withheld: Option<medveil_errors::Message>,
 }
 
 /// What a run starts from.
@@ -167,6 +169,9 @@ impl Run {
                         "a draft cannot be released; confirm the columns first",
                         "草稿不能发布；请先确认各列"
                     )));
+                }
+                if let Some(reason) = job.finished().await?.all_withheld.clone() {
+                    return Err(Failed::coded(reason));
                 }
                 lookup.get().ok_or_else(Failed::stopped)?.check(&confirmation)?;
                 let written = folder.aside();

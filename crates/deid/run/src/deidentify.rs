@@ -90,6 +90,10 @@ fn release(
     if let Some(reason) = request.study.workload().and_then(|trial| trial.failure()) {
         return Err(DatasetError::Undelivered { reason });
     }
+    // A caller that reviews images must show them first. A node's part may have any images.
+    if request.study.image_review().is_none() && request.settled.is_empty() {
+        outcome.released.require_images().map_err(|reason| DatasetError::Undelivered { reason })?;
+    }
     let out = out.settle(&mut stage, request.inputs, outcome.released.receipt.draft)?;
     let text = outcome.released.receipt.to_text();
     let report = outcome.document(request.study).leaving();

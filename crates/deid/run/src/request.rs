@@ -13,6 +13,7 @@ use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::{MasterKey, Study};
+use medveil_errors::{Message, message};
 use medveil_report::{Document, Report};
 use medveil_words::Words;
 
@@ -101,6 +102,32 @@ pub struct Released {
     /// Indexes of the plan's rules that matched nothing in the whole run. Most likely such a rule
     /// is misspelt, or its data is missing.
     pub unused: Vec<usize>,
+}
+
+impl Released {
+    /// Fails if images were withheld, and none has left. Such a run must not pass for a release.
+    ///
+    /// # Errors
+    /// The reason, with the code [`Released::ALL_WITHHELD`].
+    pub fn require_images(&self) -> Result<(), Message> {
+        let is_images = |file: &&FileReceipt| file.format == medveil_dicom::FORMAT;
+        let images = self.figures.files.iter().find(is_images);
+        let Some(images) = images.filter(|file| file.output.records == 0) else { return Ok(()) };
+
+        // Images that a rule or a person has dropped cause no such warning.
+        let reports = self.report.files.iter().filter(|file| file.path == images.path);
+        let mut warnings = reports.flat_map(|file| &file.warnings);
+        let found = warnings.find(|warning| matches!(warning.code, "withheld" | "documents-lost"));
+        let Some(cause) = found.map(|it| Message::from(it.words.clone())) else { return Ok(()) };
+        Err(message!(
+            "dicom.all_withheld",
+            "every image stays behind ({cause}); review the images, or take them out of the input",
+            "所有图像均未能发布（{cause}）；请审核这些图像，或将其移出输入"
+        ))
+    }
+
+    /// The code of that failure.
+    pub const ALL_WITHHELD: &str = "dicom.all_withheld";
 }
 
 /// A release, with its measured risk and its place among the deliveries of its study.

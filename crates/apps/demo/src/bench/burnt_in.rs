@@ -30,6 +30,9 @@ impl Detection {
                 std::fs::write(input.join(format!("{number}.dcm")), phantom(number, has_name))
                     .map_err(Failure::unusable)?;
             }
+            // A run fails if it withholds every image. This one is known to pass.
+            std::fs::write(input.join("clean.dcm"), phantom(0, false))
+                .map_err(Failure::unusable)?;
             let input = input.display().to_string();
             let arguments = super::deid(&input, "dicom-basic", folder.path(), threads)?;
             let dropped = run_itself(&arguments, Stdio::inherit())?["files"][0]["dropped"].take();

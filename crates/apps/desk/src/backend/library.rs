@@ -147,6 +147,7 @@ pub(super) fn deidentify(
         figures,
         images: pending.images.into_iter().map(Arc::new).collect(),
         omitted_images: pending.omitted,
+        all_withheld: outcome.released.require_images().err(),
     })
 }
 

@@ -24,7 +24,7 @@ use serde_json::json;
 
 use super::explanation::Explanation;
 use super::plan_file::{load_needs, load_plan, load_schema, plan_folder, version_of_study};
-use super::steward_files::{StewardFiles, beside_release};
+use super::steward_files::{CONTACT_SHEET, StewardFiles, beside_release};
 use super::{column_lists, extract_summary, image_review, next_command};
 use super::{job, known, read_key, total_size, write_new};
 use crate::args::DeidArgs;
@@ -100,6 +100,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
     let progress = |bytes| bar.inc(bytes);
     let target = args.into.as_deref().map(database::open).transpose()?;
     let mut deliver = |outcome: &RunOutcome, stage: &mut Stage| {
+        outcome.released.require_images()?;
         let receipt = &outcome.released.receipt;
         if let Some((mut explanation, decisions)) = explanation.take().zip(decisions.as_ref()) {
             explanation.add_run(decisions, receipt).map_err(|error| error.to_message())?;
@@ -151,6 +152,14 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
         Err(DatasetError::Refused { reasons, report, measurement }) => {
             let document = || Document::new(&report, study, measurement.as_deref());
             return Err(refused(&reasons, &report, document, args, console));
+        }
+        Err(DatasetError::Undelivered { reason }) if reason.code() == Released::ALL_WITHHELD => {
+            if let Some(page) = image_review::sheet(plan, study, console.language()) {
+                let path = beside_release(folders(args).release, CONTACT_SHEET);
+                write_new(&path, page.as_bytes(), true, true)?;
+                name_sheet(&path, args, console);
+            }
+            return Err(Failure::refusal(DatasetError::Undelivered { reason }.to_message()));
         }
         other => other?,
     };
@@ -278,15 +287,19 @@ fn places(args: &DeidArgs<impl Args>, (steward, sheet): (&Path, Option<&Path>), 
     let label = console.text("Report, not for the recipient: ", "内部报告（请勿外传）：");
     console.warn(format_args!("{label}{}", steward.display()));
     if let Some(sheet) = sheet {
-        let label =
-            console.text("images to review, with patient data:", "待审核的图像（含患者数据）：");
-        console.warn(format_args!("{label} {}", sheet.display()));
-        if args.key.is_none() {
-            console.wrapped(console.text(
-                "  decisions can only be applied if this run has --key; repeat it before review",
-                "  本次运行须带 --key，审核决定才能生效；请先重新运行，再审核",
-            ));
-        }
+        name_sheet(sheet, args, console);
+    }
+}
+
+fn name_sheet(sheet: &Path, args: &DeidArgs<impl Args>, console: &Console) {
+    let label =
+        console.text("images to review, with patient data:", "待审核的图像（含患者数据）：");
+    console.warn(format_args!("{label} {}", sheet.display()));
+    if args.key.is_none() {
+        console.wrapped(console.text(
+            "  decisions can only be applied if this run has --key; repeat it before review",
+            "  本次运行须带 --key，审核决定才能生效；请先重新运行，再审核",
+        ));
     }
 }
 

@@ -10,6 +10,9 @@ use medveil_run::{SideFile, Stage, StageError};
 use super::deid::folders;
 use crate::args::DeidArgs;
 
+/// The suffix of the contact sheet.
+pub(super) const CONTACT_SHEET: &str = ".images.steward.html";
+
 /// The paths of the report with exact figures about the raw data, and of the contact sheet.
 #[derive(Default)]
 pub(super) struct StewardFiles {
@@ -38,7 +41,7 @@ impl StewardFiles {
         let replaces = args.overwrite || args.steward_report.is_none();
         stage.add(SideFile::private(&report, replaces)?.with_bytes(text)?)?;
 
-        let path = beside_release(out, ".images.steward.html");
+        let path = beside_release(out, CONTACT_SHEET);
         match &sheet {
             Some(page) => stage.add(SideFile::private(&path, true)?.with_bytes(page)?)?,
             None if path.is_file() => stage.add(SideFile::removal(&path)?)?,

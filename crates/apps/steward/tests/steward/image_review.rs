@@ -89,6 +89,20 @@ fn scans_of_the_head_wait_for_one_answer_for_each_series() {
 }
 
 #[test]
+fn a_run_that_withholds_every_image_fails_and_still_writes_its_contact_sheet() {
+    let home = Home::new();
+    std::fs::create_dir(home.path("raw")).unwrap();
+    (0..3).for_each(|at| home.write(&format!("raw/{at}.dcm"), slice(1, at, "HEAD")));
+    let said = deid(&home, &[]);
+    assert!(said.code == Some(1) && said.stderr.contains("every image"), "{}", said.all());
+    assert!(!home.path("out").exists());
+
+    let [series] = pending(&home).try_into().unwrap();
+    let said = decide(&home, &format!("keep {series}")).all();
+    assert!(said.contains("3 -> 3 records") && !home.path(SHEET).exists(), "{said}");
+}
+
+#[test]
 fn decisions_that_are_malformed_contradictory_or_for_other_images_are_refused() {
     let home = first_run();
     let (id, receipt) = (pending(&home).remove(0), home.text("out/receipt.json"));
