@@ -65,20 +65,6 @@ impl Content {
             Reader::Pages(reader) => reader.data.handle(),
         }
     }
-
-    /// The file itself, or a readable copy in a temporary file. Only public functions that promise
-    /// a [`File`] call this.
-    pub fn into_unencrypted_file(self) -> io::Result<File> {
-        match self.0 {
-            Reader::File(file) => Ok(file),
-            Reader::Pages(mut reader) => {
-                let mut file = tempfile::tempfile()?;
-                io::copy(&mut reader, &mut file)?;
-                file.rewind()?;
-                Ok(file)
-            }
-        }
-    }
 }
 
 /// Like [`std::fs::read`], for whatever [`Content`] reads.

@@ -197,7 +197,9 @@ mod tests {
         for size in [0, 1, PAGE, 2 * PAGE + 7] {
             let bytes: Vec<u8> = (0..251).cycle().take(size).collect();
             let stored = Spool::temporary().fill(&bytes[..]).unwrap();
-            let shared = Spooled::of_file(stored.open().into_unencrypted_file().unwrap());
+            let mut file = tempfile::tempfile().unwrap();
+            file.write_all(&bytes).unwrap();
+            let shared = Spooled::of_file(file);
             for data in [stored, shared] {
                 let (mut one, other) = (data.open(), data.open());
                 assert_eq!(one.seek(SeekFrom::End(1)).unwrap(), size as u64 + 1);

@@ -216,13 +216,7 @@ impl Source {
         &self.images
     }
 
-    /// Opens the content at its start. Content that was unpacked or converted is copied into a
-    /// temporary file, which has no name but is not encrypted.
-    pub fn open(&self) -> std::io::Result<File> {
-        self.content()?.into_unencrypted_file()
-    }
-
-    /// Opens the content at its start, without such a copy.
+    /// Opens the content at its start.
     pub fn content(&self) -> std::io::Result<Content> {
         match (&self.text, &self.parquet) {
             (Some(text), _) => Ok(text.open()),

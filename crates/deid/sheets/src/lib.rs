@@ -3,9 +3,9 @@
 //! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
 //! So every operation on CSV also works for sheets. [`Workbook::open`] lists the sheets, and
-//! [`Workbook::table`] gives the text of one. It is UTF-8 with commas, and each row of the sheet is
-//! one line, so that row 7 of the sheet is row 7 of the text. The text is in a temporary file
-//! without a name. It disappears when nobody uses it any more, even if the process is killed.
+//! [`Workbook::spooled_table`] gives the text of one. It is UTF-8 with commas, and each row of the
+//! sheet is one line, so that row 7 of the sheet is row 7 of the text. The text is in the encrypted
+//! store. It disappears when nobody uses it any more, even if the process is killed.
 //!
 //! [`write()`] does the reverse: it writes a table of text as a workbook with one sheet. Reading
 //! that workbook gives the same text.
@@ -39,5 +39,5 @@ mod workbook;
 mod write;
 
 pub use error::{Fault, Place, SheetError};
-pub use workbook::{Area, Sheet, SpooledTable, Table, Workbook};
+pub use workbook::{Area, Sheet, SpooledTable, Workbook};
 pub use write::{write, write_typed};

@@ -56,17 +56,10 @@ impl Area {
 
 /// The text of a sheet, with its hidden rows and columns.
 #[derive(Debug)]
-pub struct Table {
-    /// The text: UTF-8 with commas. The file has no name, but is not encrypted.
-    pub text: File,
-    /// The highest number of cells in a row. If it is 1, the sheet is a text and not a table.
-    pub widest: usize,
-}
-
-/// A [`Table`] whose text is encrypted if it is on the disk.
-#[derive(Debug)]
 pub struct SpooledTable {
+    /// UTF-8 with commas. It is encrypted if it is on the disk.
     pub text: Spooled,
+    /// The highest number of cells in a row. If it is 1, the sheet is a text and not a table.
     pub widest: usize,
     /// The indexes of the columns that hold numbers, dates or truth values.
     pub typed: Vec<usize>,
@@ -155,29 +148,6 @@ impl Workbook {
     }
 
     /// The text of a sheet; `None` if it is blank.
-    ///
-    /// # Errors
-    /// The first fault, with its cell.
-    pub fn table(&mut self, sheet: &Sheet) -> Result<Option<Table>, SheetError> {
-        Ok(self.typed_table(sheet)?.map(|(table, _)| table))
-    }
-
-    /// Like [`table`](Workbook::table), with the indexes of the text's columns that hold numbers,
-    /// dates or truth values.
-    ///
-    /// # Errors
-    /// The first fault, with its cell.
-    pub fn typed_table(
-        &mut self,
-        sheet: &Sheet,
-    ) -> Result<Option<(Table, Vec<usize>)>, SheetError> {
-        let Some(table) = self.spooled_table(sheet)? else { return Ok(None) };
-        let SpooledTable { text, widest, typed, .. } = table;
-        let text = text.open().into_unencrypted_file()?;
-        Ok(Some((Table { text, widest }, typed)))
-    }
-
-    /// The same, without a readable copy on the disk.
     ///
     /// # Errors
     /// The first fault, with its cell.

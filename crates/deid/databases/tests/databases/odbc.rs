@@ -80,7 +80,10 @@ static GO_ON: AtomicBool = AtomicBool::new(false);
 static LIMITS: Limits<'static> = Limits { memory: 1 << 20, longest: 1 << 20, cancelled: &GO_ON };
 
 fn file_of(extract: Extract) -> File {
-    extract.parquet.open().into_unencrypted_file().unwrap()
+    let mut file = tempfile::tempfile().unwrap();
+    io::copy(&mut extract.parquet.open(), &mut file).unwrap();
+    io::Seek::rewind(&mut file).unwrap();
+    file
 }
 
 fn connect(address: &Address) -> Result<Database, DatabaseError> {

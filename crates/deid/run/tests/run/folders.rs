@@ -343,7 +343,7 @@ fn numbers_and_dates_of_a_workbook_keep_their_types() {
         extract.release("in", &plan);
         let mut book =
             medveil_sheets::Workbook::open(&|| File::open(extract.path("out/a.xlsx"))).unwrap();
-        let (_, typed) = book.typed_table(&book.sheets()[0].clone()).unwrap().unwrap();
+        let typed = book.spooled_table(&book.sheets()[0].clone()).unwrap().unwrap().typed;
         let text = extract.text("out/a.xlsx");
         let header: Vec<&str> = text.split([',', '\n']).collect();
         assert_eq!(

@@ -20,9 +20,9 @@ fn read(book: &[u8]) -> Result<Vec<String>, SheetError> {
     let mut book = Workbook::open(&|| File::open(file.path()))?;
     let mut texts = Vec::new();
     for sheet in book.sheets().to_vec().iter().filter(|sheet| !sheet.hidden) {
-        if let Some(mut table) = book.table(sheet)? {
+        if let Some(table) = book.spooled_table(sheet)? {
             let mut text = String::new();
-            table.text.read_to_string(&mut text).unwrap();
+            table.text.open().read_to_string(&mut text).unwrap();
             texts.push(text);
         }
     }

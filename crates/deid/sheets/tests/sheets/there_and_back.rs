@@ -23,8 +23,8 @@ fn text(book: &[u8]) -> String {
     let mut book = Workbook::open(&|| File::open(file.path())).unwrap();
     let sheet = book.sheets()[0].clone();
     let mut text = String::new();
-    if let Some(mut table) = book.table(&sheet).unwrap() {
-        table.text.read_to_string(&mut text).unwrap();
+    if let Some(table) = book.spooled_table(&sheet).unwrap() {
+        table.text.open().read_to_string(&mut text).unwrap();
     }
     text
 }
