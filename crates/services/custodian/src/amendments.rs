@@ -94,7 +94,7 @@ impl Amendments {
             table.columns.iter().all(|(new, _)| {
                 let old = model.columns.iter().find(|old| old.name == new.name);
                 match old {
-                    Some(old) => protects_as_well(plan, path, old, new),
+                    Some(old) => protects_as_well(plan, model, old, new),
                     None => may_add(plan, model, new),
                 }
             })
@@ -154,10 +154,12 @@ impl Amendments {
     pub(crate) fn removed<'a>(
         &'a self,
         plan: &'a Plan,
-        file: &'a str,
+        file: &'a SchemaFile,
     ) -> impl Iterator<Item = &'a str> {
-        let columns = self.0.get(file).into_iter().flat_map(|table| &table.columns);
-        let removed = columns.filter(|(model, _)| change(plan, file, model) == Change::Removed);
+        let columns = self.0.get(&file.path).into_iter().flat_map(|table| &table.columns);
+        let removed = columns.filter(move |(model, _)| {
+            file.model().is_some_and(|table| change(plan, table, model) == Change::Removed)
+        });
         removed.map(|(model, _)| model.name.as_str())
     }
 
@@ -319,10 +321,11 @@ fn changed_columns(plan: &Plan, file: &SchemaFile, found: &Schema) -> Vec<(Colum
         return Vec::new();
     };
     let amendment = |(old, new): (&Column, &Column)| {
-        if protects_as_well(plan, path, old, new) {
+        if protects_as_well(plan, registered, old, new) {
             return Some((new.clone(), Vec::new()));
         }
-        if change(plan, path, old) == Change::Kept && change(plan, path, new) != Change::Kept {
+        let (before, after) = (change(plan, registered, old), change(plan, registered, new));
+        if before == Change::Kept && after != Change::Kept {
             let mut emptied = old.clone();
             emptied.remove = true;
             return Some((emptied, Vec::new()));
@@ -362,7 +365,7 @@ fn may_add(plan: &Plan, model: &Table, new: &Column) -> bool {
         // It must not take cells from a variable that is registered.
         new.remove
             || model.placed_in(host).next().is_none()
-                && protects_as_well(plan, &model.file, old, &as_column)
+                && protects_as_well(plan, model, old, &as_column)
     };
     model.position(&new.name).is_none() && new.key.is_none() && place.hosts().iter().all(is_safe_in)
 }
@@ -377,7 +380,7 @@ fn is_same_variable(old: &Column, new: &Column) -> bool {
 }
 
 /// Whether a plan protects a column under its `new` model at least as well as under its `old` one.
-fn protects_as_well(plan: &Plan, file: &str, old: &Column, new: &Column) -> bool {
+fn protects_as_well(plan: &Plan, table: &Table, old: &Column, new: &Column) -> bool {
     if new.place != old.place || !is_same_variable(old, new) {
         return false;
     }
@@ -385,7 +388,7 @@ fn protects_as_well(plan: &Plan, file: &str, old: &Column, new: &Column) -> bool
     if old.is_confirmed() && old.known_as.is_some() && new.known_as != old.known_as {
         return new.remove;
     }
-    let (before, after) = (change(plan, file, old), change(plan, file, new));
+    let (before, after) = (change(plan, table, old), change(plan, table, new));
     // A privacy model may still generalise a quasi-identifier that the rules keep.
     let was_unprotected = before == Change::Kept
         && old.kind.is_none_or(|kind| kind.class() != Class::QuasiIdentifier);
@@ -399,14 +402,14 @@ fn protects_as_well(plan: &Plan, file: &str, old: &Column, new: &Column) -> bool
 }
 
 /// What the plan's rules do to a column.
-pub(crate) fn change(plan: &Plan, file: &str, column: &Column) -> Change {
-    Change::of(action(plan, file, column))
+pub(crate) fn change(plan: &Plan, table: &Table, column: &Column) -> Change {
+    Change::of(action(plan, table, column))
 }
 
 /// The name of the action that the plan's rules apply to a column.
-pub(crate) fn action(plan: &Plan, file: &str, column: &Column) -> &'static str {
+pub(crate) fn action(plan: &Plan, table: &Table, column: &Column) -> &'static str {
     let is_content = column.kind.is_none() && plan.content_rule(&column.name).is_some();
-    match plan.rule_in_table(file, &column.name, column.kind) {
+    match plan.rule_for_entry(table, column) {
         _ if column.remove => "redact",
         Some(rule) => plan.rules[rule].action.method().name,
         None if is_content || plan.head.unmatched == Unmatched::Keep => "keep",
@@ -435,6 +438,17 @@ mod tests {
         let plan = Plan::from_toml(builtin::text(plan).unwrap()).unwrap();
         let files = SchemaFile::parse(&files.to_string()).unwrap();
         serde_json::from_value::<Amendments>(amendments).unwrap().are_allowed(&files, &plan)
+    }
+
+    #[test]
+    fn the_column_of_the_patient_gets_pseudonyms_whatever_its_kind() {
+        let plan = Plan::from_toml(builtin::text("hipaa-safe-harbor").unwrap()).unwrap();
+        let email = Column { name: "email".into(), kind: Some(Kind::Email), ..Column::default() };
+        let mut table = Table { columns: vec![email.clone()], ..Table::default() };
+        assert_eq!(change(&plan, &table, &email), Change::Removed);
+
+        table.patient = Some("email".into());
+        assert!(change(&plan, &table, &email).is_token());
     }
 
     #[test]

@@ -163,11 +163,13 @@ fn cap_assumed(Statement { conclusion, .. }: &mut Statement, limit: f64) {
 /// The most that the plan's rules release of a file. Recoding may hide more.
 fn planned(file: &SchemaFile, plan: &Plan, scope: Scope<'_>) -> ManifestEntry {
     let kinds = file.kinds();
+    let unmodelled = medveil_schema::Table { file: file.path.clone(), ..Default::default() };
+    let table = file.model().unwrap_or(&unmodelled);
     let column = |name: &str| {
-        let entry = file.model().and_then(|model| model.columns.get(model.position(name)?));
+        let entry = table.position(name).map(|at| &table.columns[at]);
         let mut entry = entry.cloned().unwrap_or_default();
         (entry.name, entry.kind) = (name.to_owned(), kinds.get(name).copied().flatten());
-        let treatment = Treatment::from_action(action(plan, &file.path, &entry));
+        let treatment = Treatment::from_action(action(plan, table, &entry));
         ManifestColumn::new(name.to_owned(), treatment, false)
     };
     let names = file.column_names().filter(|name| scope.covers_column(file, name));

@@ -38,6 +38,8 @@ pub(crate) fn draft(files: &[SchemaFile], ids: &[Vec<Option<String>>], patient: 
             let model =
                 file.latest_model().and_then(|model| model.columns.get(model.position(name)?));
             let kind = model.map_or_else(|| file.content_kind(name), |model| model.kind);
+            let is_patient = is_table && name == file.patient_column(patient);
+            let kind = if is_patient { Some(as_patient(kind)) } else { kind };
             let variable = build!(Variable {
                 table: table.clone(),
                 name: name.to_owned(),
@@ -60,6 +62,12 @@ pub(crate) fn draft(files: &[SchemaFile], ids: &[Vec<Option<String>>], patient: 
         }
     }
     draft
+}
+
+/// The kind whose rule treats the patient's column. It gets pseudonyms, even if it has e-mail
+/// addresses or identity numbers, which plans remove elsewhere.
+fn as_patient(kind: Option<Kind>) -> Kind {
+    kind.filter(|kind| kind.namespace() == Kind::UniqueId.namespace()).unwrap_or(Kind::PatientId)
 }
 
 /// Whether the source dictionary has an answer for a column.
@@ -103,3 +111,21 @@ impl<'a> PublicNames<'a> {
 }
 
 const SEPARATORS: [char; 4] = [' ', '_', '-', '.'];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_patient_known_by_email_is_described_as_a_patient() {
+        let files = serde_json::json!([{
+            "path": "a.csv", "format": "csv (utf-8, comma, header)",
+            "columns": [{ "name": "email", "kind": "email" }],
+            "model": { "file": "a.csv", "columns": [{ "name": "email", "kind": "email" }] },
+        }]);
+        let files = SchemaFile::parse(&files.to_string()).unwrap();
+        let kind = |patient| draft(&files, &[Vec::new()], patient).variables.remove(0).kind;
+        assert_eq!(kind("email").as_deref(), Some("patient-id"));
+        assert_eq!(kind("other").as_deref(), Some("email"));
+    }
+}

@@ -448,7 +448,8 @@ impl Plan {
     /// tables join, get pseudonyms where the rule for their kind would not tell patients apart.
     pub fn rule_for_entry(&self, table: &Table, column: &Column) -> Option<usize> {
         let own = self.rule_in_table(&table.file, &column.name, column.kind);
-        let is_patient = table.through.is_none() && table.link() == Some(column);
+        let is_link = table.link().is_some_and(|link| link.name == column.name);
+        let is_patient = table.through.is_none() && is_link;
         let is_number = |kind: Kind| kind.namespace() == Kind::UniqueId.namespace();
         let is_direct = column.kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
 

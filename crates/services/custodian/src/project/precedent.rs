@@ -282,10 +282,11 @@ impl KeyForm {
         let KeyForm { kind, ref space, integer, pad, trim } = *self;
         let mut formed =
             Column { kind, space: space.clone(), integer, pad, trim, ..column.clone() };
-        if !change(plan, &file.path, &formed).is_token() {
+        let table = file.model()?;
+        if !change(plan, table, &formed).is_token() {
             return None;
         }
-        let before = change(plan, &file.path, column);
+        let before = change(plan, table, column);
         if before.is_token() {
             return Some(formed);
         }
@@ -389,7 +390,7 @@ fn receipt_on_ledger(posted: &Release, plan: &Plan) -> Receipt {
 fn key_forms<'a>(tables: &'a [Table], plan: &Plan) -> Vec<(&'a str, &'a str, KeyForm)> {
     let mut forms = Vec::new();
     for table in tables {
-        let is_key = |column: &&Column| change(plan, &table.file, column).is_token();
+        let is_key = |column: &&Column| change(plan, table, column).is_token();
         for column in table.columns.iter().filter(is_key) {
             forms.push((table.file.as_str(), column.name.as_str(), KeyForm::of(column)));
         }

@@ -64,7 +64,7 @@ impl Removals {
     ) -> Removals {
         let table = |file: &SchemaFile| {
             let days: BTreeMap<_, _> = file.common_dates().collect();
-            let emptied: BTreeSet<_> = amendments.removed(plan, &file.path).collect();
+            let emptied: BTreeSet<_> = amendments.removed(plan, file).collect();
             let delivered = columns(file).iter().map(|column| Delivered {
                 name: column.name.clone(),
                 days: days.get(&column.name).into_iter().flatten().map(|it| it.to_iso()).collect(),
