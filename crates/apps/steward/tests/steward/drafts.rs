@@ -192,3 +192,19 @@ fn review_asks_nothing_about_the_columns_that_own_rules_confirm() {
         assert_eq!(ok(&home, &review).all().contains("keep or remove?"), !is_confirmed);
     }
 }
+
+#[test]
+fn a_column_under_a_blank_header_waits_for_an_answer() {
+    let (home, mut table) = (Home::new(), "patient_id,sex,,,glucose\n".to_owned());
+    for n in 0..60 {
+        let (sex, glucose) = (["F", "M"][n % 2], 40 + n * 7 % 50);
+        writeln!(table, "P{},{sex},{},{},{glucose}.5", 70_000 + n * 13, n % 3, n % 5).unwrap();
+    }
+    home.write("visits.csv", table);
+
+    let mut open = open_columns(&home);
+    open.sort();
+    assert_eq!(open, ["sex_2", "sex_3"]);
+    ok(&home, &format!("deid visits.csv {PLAN}"));
+    assert!(home.column("draft/visits.csv", "sex_2").iter().all(String::is_empty));
+}
