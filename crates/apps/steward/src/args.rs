@@ -302,7 +302,8 @@ pub struct ReviewArgs {
     #[arg(long, value_name = "NAME", requires = "schema")]
     pub by: Option<String>,
     /// Overrule how a table is read or named, such as visits.header=yes. Settings: name, header,
-    /// skip-rows, range, delimiter, encoding, totals, sheet, hidden-rows, hidden-columns
+    /// skip-rows, range, delimiter, encoding, totals, sheet, hidden-rows, hidden-columns,
+    /// hidden-text
     #[arg(long, value_name = "TABLE.SETTING=VALUE", requires = "schema")]
     pub layout: Vec<String>,
     /// Say where a variable is, or how it is written, such as visits.seen=date(year, month, day)

@@ -148,7 +148,8 @@ const TEXTS: &[Texts] = &[
             (
                 "layout",
                 "指定某表的读取方式或名称，如 visits.header=yes。可设置：name、header、skip-rows、\
-                 range、delimiter、encoding、totals、sheet、hidden-rows、hidden-columns",
+                 range、delimiter、encoding、totals、sheet、hidden-rows、hidden-columns、\
+                 hidden-text",
             ),
             ("places", "说明变量的位置或写法，如 visits.seen=date(year, month, day)"),
             ("patient", "确认某表及其患者：列名、through:列名、each-row 或 nobody"),

@@ -2,6 +2,7 @@
 
 use memchr::memmem;
 
+use crate::draft::Draft;
 use crate::{DocumentError, Fallback, MAX_SIZE, decode_markup, docx, html, json_lines, pdf, rtf};
 
 /// A format that holds one note.
@@ -26,6 +27,8 @@ pub struct Extracted {
     /// The number of images, embedded objects, PDF form fields, struck-out or invisible passages
     /// and unknown symbols, which are not in the text.
     pub omitted: usize,
+    /// Whether the document has covered or invisible text.
+    pub has_hidden: bool,
 }
 
 impl Container {
@@ -56,19 +59,33 @@ impl Container {
         }
     }
 
-    /// The text of a document.
+    /// The text that a reader of a document sees.
     ///
     /// # Errors
     /// The document cannot be read completely, or is CDA.
     pub fn extract(self, bytes: &[u8], fallback: Fallback<'_>) -> Result<Extracted, DocumentError> {
+        self.extract_as(bytes, fallback, false)
+    }
+
+    /// As [`extract`](Self::extract), with covered and invisible text if `reads_hidden`.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn extract_as(
+        self,
+        bytes: &[u8],
+        fallback: Fallback<'_>,
+        reads_hidden: bool,
+    ) -> Result<Extracted, DocumentError> {
         if bytes.len() > MAX_SIZE {
             return Err(DocumentError::TooLarge);
         }
+        let out = Draft::new(reads_hidden);
         let draft = match self {
-            Container::Docx => docx::extract(bytes)?,
-            Container::Rtf => rtf::extract(bytes)?,
-            Container::Html => html::extract(&decode_markup(bytes, fallback)?),
-            Container::Pdf => pdf::extract(bytes)?,
+            Container::Docx => docx::extract(bytes, out)?,
+            Container::Rtf => rtf::extract(bytes, out)?,
+            Container::Html => html::extract(&decode_markup(bytes, fallback)?, out),
+            Container::Pdf => pdf::extract(bytes, out)?,
             Container::Cda => return Err(DocumentError::Unsupported("CDA as plain text")),
         };
         Ok(draft.finish())
@@ -80,9 +97,9 @@ impl Container {
 pub fn embedded_text(value: &str) -> Option<Result<String, DocumentError>> {
     memchr::memchr2(b'\\', b'&', value.as_bytes())?;
     let draft = if value.contains(rtf::MARK) {
-        rtf::extract(value.as_bytes())
+        rtf::extract(value.as_bytes(), Draft::default())
     } else if html::hides_letters(value) {
-        Ok(html::extract(value))
+        Ok(html::extract(value, Draft::default()))
     } else {
         return json_lines::unescape(value).map(Ok);
     };

@@ -14,7 +14,7 @@ use crate::error::{Budget, DocumentError};
 use crate::symbols::{SymbolFont, field_symbol};
 use crate::xml::{self, child};
 
-pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
+pub(crate) fn extract(bytes: &[u8], out: Draft) -> Result<Draft, DocumentError> {
     if bytes.starts_with(b"\xd0\xcf\x11\xe0") {
         let is_encrypted = memchr::memmem::find(bytes, b"E\0n\0c\0r\0y\0p\0t\0e\0d\0P").is_some();
         let legacy = DocumentError::Unsupported("Word 97-2003 (save it as DOCX)");
@@ -34,7 +34,7 @@ pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
     }
     parts.sort_unstable();
     let mut budget = Budget::new("DOCX");
-    let mut reader = Reader { styles: BTreeMap::new(), out: Draft::default() };
+    let mut reader = Reader { styles: BTreeMap::new(), out };
     for (rank, index) in parts {
         let part = archive.by_index(index).map_err(|error| match error {
             ZipError::UnsupportedArchive(ZipError::PASSWORD_REQUIRED) => DocumentError::Encrypted,
@@ -126,7 +126,12 @@ impl Reader {
         let decoded = Style { font: None, ..style };
         match name {
             "del" | "moveFrom" | "pPr" | "rPr" | "rt" | "Fallback" => return,
-            "r" if format.is_hidden == Some(true) => return,
+            "r" if format.is_hidden == Some(true) => {
+                out.has_hidden |= child(node, "t").is_some();
+                if !out.reads_hidden {
+                    return;
+                }
+            }
             "t" => out.write(text, style),
             "tab" | "ptab" => out.text.push('\t'),
             "br" | "cr" | "txbxContent" => out.text.push('\n'),

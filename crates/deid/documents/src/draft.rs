@@ -24,18 +24,26 @@ pub(crate) struct Style {
 pub(crate) struct Draft {
     pub(crate) text: String,
     pub(crate) omitted: usize,
+    /// Whether covered and invisible text is written too, and whether any was met.
+    pub(crate) reads_hidden: bool,
+    pub(crate) has_hidden: bool,
     /// The end of the last raised text.
     raised_until: Option<usize>,
     cell_start: usize,
 }
 
 impl Draft {
+    pub(crate) fn new(reads_hidden: bool) -> Draft {
+        Draft { reads_hidden, ..Draft::default() }
+    }
+
     /// Appends text as it is meant. Struck-out and invisible words are left out, like deleted ones.
     pub(crate) fn write(&mut self, text: &str, style: Style) {
         if text.is_empty() {
             return;
         }
-        if style.is_struck || style.is_invisible {
+        self.has_hidden |= style.is_invisible && !style.is_struck && !text.trim().is_empty();
+        if style.is_struck || style.is_invisible && !self.reads_hidden {
             self.omitted += usize::from(!text.trim().is_empty());
             return;
         }
@@ -93,7 +101,7 @@ impl Draft {
         }
         let is_unknown = |c| matches!(c, '\u{f000}'..='\u{f0ff}' | char::REPLACEMENT_CHARACTER);
         let unknown = text.matches(is_unknown).count();
-        Extracted { text, omitted: self.omitted + unknown }
+        Extracted { text, omitted: self.omitted + unknown, has_hidden: self.has_hidden }
     }
 }
 

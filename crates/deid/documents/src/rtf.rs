@@ -12,11 +12,11 @@ use crate::symbols::{SymbolFont, field_symbol};
 pub(crate) const MARK: &str = "{\\rtf";
 
 /// Reads every RTF document in `bytes`. Text around them stays, as systems append addenda.
-pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
+pub(crate) fn extract(bytes: &[u8], out: Draft) -> Result<Draft, DocumentError> {
     let find = |bytes: &[u8]| memchr::memmem::find(bytes, MARK.as_bytes());
     find(bytes).ok_or(DAMAGED)?;
     let is_utf8 = std::str::from_utf8(bytes).is_ok();
-    let mut reader = Reader { rest: bytes, is_utf8, ..Reader::default() };
+    let mut reader = Reader { rest: bytes, is_utf8, out, ..Reader::default() };
     while !reader.rest.is_empty() {
         let plain = reader.take(find(reader.rest).unwrap_or(reader.rest.len()))?;
         // After a surplus brace, the remaining escapes would pass as plain text.
@@ -330,7 +330,11 @@ impl<'a> Reader<'a> {
             self.substitutes -= 1;
         } else if let Some(setting) = self.group.setting {
             self.add_to_setting(setting, bytes);
-        } else if !(is_skipped || is_hidden || is_deleted) {
+        } else if !(is_skipped || is_deleted) {
+            self.out.has_hidden |= is_hidden && !bytes.trim_ascii().is_empty();
+            if is_hidden && !self.out.reads_hidden {
+                return;
+            }
             let font = self.symbol_fonts.get(&self.group.font.unwrap_or(self.default_font));
             let style = Style {
                 font: font.copied().filter(|_| encoding != UTF_8),

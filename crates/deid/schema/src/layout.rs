@@ -38,6 +38,9 @@ pub struct StatedLayout {
     pub hidden_rows: Option<Inclusion>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hidden_columns: Option<Inclusion>,
+    /// The same for the covered or invisible text of one document.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hidden_text: Option<Inclusion>,
 }
 
 /// Whether a part of a file belongs to the data.
@@ -72,7 +75,7 @@ pub struct CellRange {
 
 impl StatedLayout {
     /// The names of the settings, each with the values that it takes, or else with an example.
-    pub const SETTINGS: [(&str, &[&str]); 9] = [
+    pub const SETTINGS: [(&str, &[&str]); 10] = [
         ("header", &["yes", "no", "two-rows"]),
         ("skip-rows", &["2"]),
         ("range", &["A3:F"]),
@@ -82,6 +85,7 @@ impl StatedLayout {
         ("sheet", &["read", "skip"]),
         ("hidden-rows", &["read", "skip"]),
         ("hidden-columns", &["read", "skip"]),
+        ("hidden-text", &["read", "skip"]),
     ];
 
     /// The value that leaves a setting to detection.
@@ -152,6 +156,7 @@ impl StatedLayout {
             totals: self.totals.or(other.totals),
             hidden_rows: self.hidden_rows.or(other.hidden_rows),
             hidden_columns: self.hidden_columns.or(other.hidden_columns),
+            hidden_text: self.hidden_text.or(other.hidden_text),
         }
     }
 }

@@ -24,7 +24,7 @@ pub(super) fn routes() -> Router<Desk> {
     Router::new().route("/data/{id}/layout", get(show).post(save))
 }
 
-/// What workbooks hide, as long as nobody has answered for it.
+/// What workbooks and documents hide, as long as nobody has answered for it.
 pub(super) fn hidden_parts(look: &Look, work: &Work, scan: &Scan) -> Markup {
     html! { @for source in scan.sources.iter().filter(|source| source.has_unanswered_parts()) {
         p .notice {
@@ -154,6 +154,7 @@ fn title(look: &Look, word: &'static str) -> &'static str {
         "sheet" => look.say("This sheet", "本工作表"),
         "hidden-rows" => look.say("Hidden or filtered rows", "隐藏或被筛除的行"),
         "hidden-columns" => look.say("Hidden columns", "隐藏的列"),
+        "hidden-text" => look.say("Covered or invisible text", "被遮盖或不可见的文字"),
         "yes" => look.say("One row", "一行"),
         "two-rows" => look.say("Two rows", "两行"),
         "no" => look.say("None", "没有"),

@@ -96,6 +96,25 @@ fn hidden_rows_stay_behind_until_a_person_answers() {
 }
 
 #[test]
+fn hidden_text_stays_behind_until_a_person_answers_for_that_document() {
+    let home = home();
+    home.write("in/visits.csv", visits(0..40));
+    let page = "<p>The patient was seen with a cough.</p><p hidden>The wound is healing.</p>";
+    home.write("in/letter.html", page);
+    for said in [confirm(&home, ""), release(&home, "a")] {
+        assert!(said.contains("letter.html.hidden-text=read"), "{said}");
+    }
+    assert!(!home.text("a/letter.html.txt").contains("healing"));
+
+    confirm(&home, "--layout letter.html.hidden-text=read");
+    assert!(!release(&home, "b").contains("invisible text"));
+    assert!(home.text("b/letter.html.txt").contains("healing"));
+
+    home.write("in/letter-2024.html", page);
+    assert!(confirm(&home, "").contains("letter-2024.html.hidden-text=read"));
+}
+
+#[test]
 fn anonymize_tells_of_hidden_rows_once() {
     let home = home();
     cohort(&home, hide_ten_rows);

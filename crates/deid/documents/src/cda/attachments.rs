@@ -25,7 +25,7 @@ pub(super) fn read(node: Node<'_, '_>, budget: &mut Budget) -> Option<Extracted>
     }
     let Some(container) = Container::detect(&media_type(node).replace('/', "."), &bytes) else {
         let text = decode_markup(&bytes, &|_| None).ok().filter(|_| media_type(node) == PLAIN)?;
-        return Some(Extracted { text, omitted: 0 });
+        return Some(Extracted { text, ..Extracted::default() });
     };
     if matches!(container, Container::Pdf | Container::Docx) {
         budget.spend(MAX_SIZE / MAX_PACKED).ok()?;

@@ -18,8 +18,8 @@ pub(super) fn extract(root: Node<'_, '_>) -> Extracted {
         match (name(parent(node)), name(node)) {
             ("nonXMLBody", "text") if attachments::is_attachment(node) => {
                 let body = attachments::read(node, &mut budget);
-                let Extracted { text, omitted } =
-                    body.unwrap_or(Extracted { text: String::new(), omitted: 1 });
+                let Extracted { text, omitted, .. } =
+                    body.unwrap_or(Extracted { omitted: 1, ..Extracted::default() });
                 out.text.push_str(&text);
                 out.omitted += omitted;
             }

@@ -21,11 +21,11 @@ pub fn html_page(text: &str) -> String {
     page + "</pre>\n"
 }
 
-pub(crate) fn extract(html: &str) -> Draft {
+pub(crate) fn extract(html: &str, mut out: Draft) -> Draft {
     let html = without_empty(html);
     let mut emitter = DefaultEmitter::default();
     emitter.naively_switch_states(true);
-    let (mut out, mut skipped) = (Draft::default(), None);
+    let mut skipped = None;
     let mut styles = Styles::new(style_sheet(&html));
     let (mut is_preformatted, mut is_in_cell) = (false, false);
     for Ok(token) in Tokenizer::new_with_emitter(&*html, emitter) {
@@ -123,7 +123,7 @@ fn without_empty(html: &str) -> Cow<'_, str> {
 pub(crate) fn hides_letters(value: &str) -> bool {
     let is_letter = |(at, _)| {
         let length = value[at..].bytes().take(12).position(|byte| byte == b';');
-        let text = length.map(|length| extract(&value[at..=at + length]).text);
+        let text = length.map(|length| extract(&value[at..=at + length], Draft::default()).text);
         text.is_some_and(|text| text.starts_with(char::is_alphanumeric))
     };
     let start = value.trim_start();

@@ -86,10 +86,12 @@ impl Canvas {
         Ok(())
     }
 
-    /// Lays out the glyphs that are seen within `page`. Returns the number of other passages.
+    /// Lays out the glyphs that are seen within `page`, or all if `reads_hidden`. Returns the
+    /// number of unseen passages.
     pub(super) fn reveal(
         self,
         page: Bounds,
+        reads_hidden: bool,
         layout: &mut Layout,
         budget: &mut Budget,
     ) -> Result<usize, DocumentError> {
@@ -107,7 +109,7 @@ impl Canvas {
             let is_seen = is_on_page
                 && (glyph.size() >= MIN_SIZE || !has_true_sizes)
                 && self.shows(glyph, page, has_text_layer, budget)?;
-            if is_seen {
+            if is_seen || reads_hidden {
                 layout.add(&glyph.text, glyph.place, glyph.width)?;
             }
             if !glyph.text.trim().is_empty() {

@@ -57,13 +57,22 @@ impl<'a> Interpreter<'a> {
         Interpreter { budget, canvas, layers, is_overlay, rulings, images, image_area, fonts }
     }
 
-    /// The text that is seen on the page whose content was run.
-    pub(super) fn finish_page(&mut self, page: Bounds) -> Result<Draft, DocumentError> {
+    /// The text that is seen on the page whose content was run, or all of it if `reads_hidden`.
+    pub(super) fn finish_page(
+        &mut self,
+        page: Bounds,
+        reads_hidden: bool,
+    ) -> Result<Draft, DocumentError> {
         let mut layout = Layout::default();
-        let hidden =
-            std::mem::take(&mut self.canvas).reveal(page, &mut layout, &mut self.budget)?;
+        let hidden = std::mem::take(&mut self.canvas).reveal(
+            page,
+            reads_hidden,
+            &mut layout,
+            &mut self.budget,
+        )?;
         let mut text = layout.into_text(&std::mem::take(&mut self.rulings), &mut self.budget)?;
-        text.omitted += hidden;
+        text.omitted += if reads_hidden { 0 } else { hidden };
+        text.has_hidden = hidden > 0;
         Ok(text)
     }
 

@@ -33,14 +33,14 @@ use self::shape::Bounds;
 use crate::draft::Draft;
 use crate::error::{Budget, DocumentError};
 
-pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
+pub(crate) fn extract(bytes: &[u8], mut out: Draft) -> Result<Draft, DocumentError> {
     let mut budget = Budget::new("PDF");
     streams::check(bytes, &mut budget)?;
     let pdf = Pdf::new(bytes.to_vec()).map_err(|error| match error {
         LoadPdfError::Decryption(_) => DocumentError::Encrypted,
         LoadPdfError::Invalid => DAMAGED,
     })?;
-    let (mut reader, mut out) = (Interpreter::new(budget, Layers::read(&pdf)), Draft::default());
+    let mut reader = Interpreter::new(budget, Layers::read(&pdf));
     let mut has_text = false;
     for page in pdf.pages().iter() {
         let parts: Vec<Stream<'_>> = match page.raw().get::<Array<'_>>("Contents") {
@@ -59,9 +59,11 @@ pub(crate) fn extract(bytes: &[u8]) -> Result<Draft, DocumentError> {
             annotations::paint(&annotation, page.resources(), &mut reader)?;
         }
         let shown = page.intersected_crop_box();
-        let Draft { text, omitted, .. } =
-            reader.finish_page(Bounds([shown.x0, shown.y0, shown.x1, shown.y1]))?;
+        let shown = Bounds([shown.x0, shown.y0, shown.x1, shown.y1]);
+        let Draft { text, omitted, has_hidden, .. } =
+            reader.finish_page(shown, out.reads_hidden)?;
         out.omitted += omitted;
+        out.has_hidden |= has_hidden;
         let (width, height) = page.base_dimensions();
         let is_image = std::mem::take(&mut reader.image_area) > f64::from(width * height) / 2.0;
         has_text |= text.trim().len() > if is_image { MAX_STAMP } else { 0 };

@@ -167,3 +167,18 @@ fn word_processors_lose_text_in_the_colour_of_its_background() {
         assert!(text.contains("Seen") && text.contains("Word") == is_read, "{words}");
     }
 }
+
+#[test]
+fn hidden_text_is_reported_and_read_only_on_request() {
+    use medveil_documents::Container;
+    for (container, file) in [
+        (Container::Html, "<p>Seen</p><p hidden>Word</p>"),
+        (Container::Rtf, r"{\rtf1 Seen {\v Word}}"),
+    ] {
+        for reads_hidden in [false, true] {
+            let read = container.extract_as(file.as_bytes(), &|_| None, reads_hidden).unwrap();
+            assert!(read.has_hidden && read.text.contains("Word") == reads_hidden, "{file}");
+        }
+    }
+    assert!(!Container::Html.extract(b"<p>Seen</p>", &|_| None).unwrap().has_hidden);
+}

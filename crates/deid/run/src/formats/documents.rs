@@ -6,13 +6,14 @@ use std::path::Path;
 
 use medveil_deid_core::csv::encoding::{Encoding, note_text};
 use medveil_deid_core::job::Job;
-use medveil_documents::{Container, DocumentError, MAX_SIZE, decode_markup, json_lines};
+use medveil_documents::{Container, DocumentError, Extracted, MAX_SIZE, decode_markup, json_lines};
 use medveil_report::Warning;
 use medveil_scratch::{Content, Spool};
 use medveil_words::Words;
 
 use super::recognise::ends_in;
 use super::{Format, sheets};
+use crate::layouts::hidden::is_read;
 use crate::source::{Source, SourceError, Sources, bare};
 use crate::spool::SpoolFile;
 
@@ -26,6 +27,7 @@ pub(super) struct OpenDocument {
     /// Its text; for CDA, its XML.
     pub(super) text: String,
     pub(super) omitted: usize,
+    pub(super) has_hidden: bool,
 }
 
 pub(super) fn open(
@@ -40,10 +42,23 @@ pub(super) fn open(
     source.content()?.take(MAX_SIZE as u64 + 1).read_to_end(&mut bytes)?;
     let fallback = |bytes: &[u8]| note_text(bytes, job.hints.encoding).ok();
     if container == Container::Cda {
-        return Ok(OpenDocument { text: decode_markup(&bytes, &fallback)?, bytes, omitted: 0 });
+        let text = decode_markup(&bytes, &fallback)?;
+        return Ok(OpenDocument { bytes, text, omitted: 0, has_hidden: false });
     }
-    let extracted = container.extract(&bytes, &fallback)?;
-    Ok(OpenDocument { bytes, text: extracted.text, omitted: extracted.omitted })
+    let Extracted { text, omitted, has_hidden } =
+        container.extract_as(&bytes, &fallback, is_read(source.layout.hidden_text))?;
+    Ok(OpenDocument { bytes, text, omitted, has_hidden })
+}
+
+/// Whether a source is a document with covered or invisible text, which may be all that it has.
+pub(crate) fn has_hidden_text(source: &Source) -> bool {
+    let Some(container) = source.container.filter(|it| *it != Container::Cda) else { return false };
+    let mut bytes = Vec::new();
+    let read = source.content().and_then(|it| it.take(MAX_SIZE as u64 + 1).read_to_end(&mut bytes));
+
+    // A document that cannot be read is reported as a loss.
+    let fallback = |bytes: &[u8]| note_text(bytes, None).ok();
+    read.is_ok() && container.extract_as(&bytes, &fallback, true).is_ok_and(|it| it.has_hidden)
 }
 
 /// The extension of a source in the release.

@@ -37,6 +37,7 @@ use super::kind_filters::KindFilters;
 use super::recognise::UnknownFile;
 use super::{FormatError, content_report, text_names};
 use crate::error::DatasetError;
+use crate::layouts::hidden;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
 use crate::request::Request;
@@ -199,7 +200,7 @@ impl TextRun {
         job: &Job<'_>,
     ) -> Result<SourceChanges, DatasetError> {
         let (source, plan) = (task.source, task.request.plan);
-        let OpenDocument { bytes, text, omitted } =
+        let OpenDocument { bytes, text, omitted, has_hidden } =
             open(source, job).map_err(|error| error.in_file(source.path.display().to_string()))?;
         if bytes.is_empty() {
             return Err(fault(source, Trouble::Empty));
@@ -252,10 +253,13 @@ impl TextRun {
             Effect::Replaced => counts.changed += 1,
             Effect::Removed | Effect::DropRecord => counts.removed += 1 - counts.invalid,
         }
+        let is_unanswered = has_hidden && source.layout.hidden_text.is_none();
+        let warning = is_unanswered.then(|| Warning { code: "hidden", words: hidden::text_note() });
         Ok(SourceChanges {
+            notes: Vec::from_iter(is_unanswered.then(|| source.advice_on_text())),
             rules: vec![(self.rule.as_ref().map(|rule| rule.index), counts)],
             loss: self.rule.as_ref().and_then(|rule| rule.loss),
-            warnings: documents::omission(omitted).into_iter().collect(),
+            warnings: documents::omission(omitted).into_iter().chain(warning).collect(),
             ..write(task, description(source), &bytes, released, job)?
         })
     }
@@ -400,7 +404,8 @@ fn open(source: &Source, job: &Job<'_>) -> Result<OpenDocument, FormatError> {
         return Ok(documents::open(source, container, job)?);
     }
     let bytes = read(source.content()?, job.max_record).map_err(TableError::new)?;
-    Ok(OpenDocument { text: note_text(&bytes, job.hints.encoding)?, bytes, omitted: 0 })
+    let text = note_text(&bytes, job.hints.encoding)?;
+    Ok(OpenDocument { bytes, text, omitted: 0, has_hidden: false })
 }
 
 fn read(input: Content, limit: usize) -> Result<Vec<u8>, Trouble> {

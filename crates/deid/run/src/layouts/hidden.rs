@@ -1,4 +1,4 @@
-//! Keeps what a workbook hides out of a release, until a person answers for it.
+//! Keeps what a workbook or a document hides out of a release, until a person answers for it.
 //!
 //! Hidden cells are still read where that protects patients: a name in a hidden column or row is
 //! removed from the notes that leave.
@@ -12,6 +12,7 @@ use medveil_words::{Words, counted, words};
 use serde::Serialize;
 
 use crate::error::DatasetError;
+use crate::formats::documents::has_hidden_text;
 use crate::request::Request;
 use crate::source::Source;
 use crate::source_dictionary::list;
@@ -27,6 +28,9 @@ pub struct Hidden {
     pub sheets: Vec<String>,
     /// The number of values outside the stated range.
     pub outside: u64,
+    /// Whether a document has covered or invisible text that is left out. Only a scan looks for it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub text: bool,
     /// The places of the `columns` in the table.
     #[serde(skip)]
     pub(crate) positions: Vec<usize>,
@@ -64,6 +68,7 @@ impl Hidden {
                     "工作簿中隐藏的工作表（未读取）：{zh}"
                 )
             }),
+            self.text.then(text_note),
             (outside > 0).then(|| {
                 words!(
                     "values outside the stated range, left out: {outside}",
@@ -83,13 +88,17 @@ impl Source {
             format!("{table}.hidden-rows")
         } else if self.has_unanswered_columns() {
             format!("{table}.hidden-columns")
+        } else if self.hidden.text && self.layout.hidden_text.is_none() {
+            return Some(self.advice_on_text());
         } else {
             format!("{}.sheet", self.hidden.sheets.first()?.escape_debug())
         };
-        Some(words!(
-            "answer for what is hidden with `medveil review --layout {statement}=read`, or `=skip`",
-            "请用 `medveil review --layout {statement}=read`（或 `=skip`）决定是否纳入隐藏的内容"
-        ))
+        Some(advice(&statement))
+    }
+
+    /// The statement that would answer for the hidden text of this document.
+    pub(crate) fn advice_on_text(&self) -> Words {
+        advice(&format!("{}.hidden-text", self.input_name().escape_debug()))
     }
 
     /// Whether something stays behind only because it is hidden, and nobody has answered for it.
@@ -203,6 +212,31 @@ pub(crate) fn absence_in_doubt(sources: &[Source]) -> Option<Message> {
         source.hidden.rows
     );
     Some(stop(source, cause))
+}
+
+/// What is said of a document's hidden text.
+pub(crate) fn text_note() -> Words {
+    words!("covered or invisible text is left out", "被遮盖或不可见的文字未纳入")
+}
+
+/// The documents whose hidden text nobody has answered for, with the way to answer.
+pub(crate) fn unanswered_documents(sources: &[Source]) -> Option<Words> {
+    let open = sources.iter().filter(|source| source.layout.hidden_text.is_none());
+    let open = Vec::from_iter(open.filter(|source| has_hidden_text(source)));
+    let advice = open.first()?.advice_on_text();
+    let names = Vec::from_iter(open.iter().map(|source| source.input_name().to_owned()));
+    let (note, names) = (text_note(), list(&names, 12));
+    Some(Words {
+        en: format!("{}: {}; {}", names.en, note.en, advice.en),
+        zh: format!("{}：{}；{}", names.zh, note.zh, advice.zh),
+    })
+}
+
+fn advice(statement: &str) -> Words {
+    words!(
+        "answer for what is hidden with `medveil review --layout {statement}=read`, or `=skip`",
+        "请用 `medveil review --layout {statement}=read`（或 `=skip`）决定是否纳入隐藏的内容"
+    )
 }
 
 fn stop(source: &Source, cause: Words) -> Message {

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `series` | what the names of one table share from export to export |
 //! | `reading`, `cut` | apply a layout to a source; copy some of its rows and columns |
-//! | `hidden` | keeps what a workbook hides out of a release |
+//! | `hidden` | keeps what a workbook or a document hides out of a release |
 //! | `names` | the lasting names of tables |
 //! | `statement` | writes a person's statement into the dictionary |
 
@@ -134,10 +134,9 @@ impl Layouts {
 
     /// The layout of the file with this name in the input.
     pub(crate) fn layout(&self, file: &str) -> StatedLayout {
-        let given = self.given(file).map(|(statement, _)| statement.layout.clone());
-        let given = given.unwrap_or_default();
+        let given = self.given(file).map(layout_for).unwrap_or_default();
         match self.recorded(file).filter(|_| self.recalls_layouts) {
-            Some((recorded, _)) => given.or(&recorded.layout),
+            Some(recorded) => given.or(&layout_for(recorded)),
             None => given,
         }
     }
@@ -212,6 +211,12 @@ pub(crate) fn update(recorded: &mut RecordedInputs, newer: &RecordedInputs) {
     let series: BTreeSet<_> = newer.values().map(|statement| &statement.series).collect();
     recorded.retain(|_, statement| !series.contains(&statement.series));
     recorded.extend(newer.clone());
+}
+
+/// An answer for what one document hides is none for the others of its series.
+fn layout_for((statement, is_own): (&Statement, bool)) -> StatedLayout {
+    let hidden_text = statement.layout.hidden_text.filter(|_| is_own);
+    StatedLayout { hidden_text, ..statement.layout.clone() }
 }
 
 /// An answer for the sheet `2023` is none for the sheet `2024`.

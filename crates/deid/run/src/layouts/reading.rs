@@ -32,6 +32,9 @@ pub(crate) fn apply(sources: &mut Sources) -> Result<(), SourceError> {
         source.layout = sources.layout_of(&source.name);
         follow(source).map_err(|error| read_error(&source.path, error))?;
     }
+    for document in files.iter_mut().filter(|source| source.container.is_some()) {
+        document.layout.hidden_text = sources.layout_of(&document.name).hidden_text;
+    }
     sources.files = files;
     Ok(())
 }

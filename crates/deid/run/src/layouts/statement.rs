@@ -9,6 +9,7 @@ use medveil_schema::{Schema, StatedLayout, Table, table_name};
 
 use super::series::{series, sheet_series, split_extension};
 use super::{Layouts, names, reading};
+use crate::formats::documents::has_hidden_text;
 use crate::formats::sheets;
 use crate::intake;
 use crate::source::is_named_as_workbook;
@@ -28,6 +29,8 @@ pub struct LayoutPlace {
     pub file: String,
     /// Whether it is delimited text or a sheet. Other tables take only a name.
     has_layout: bool,
+    /// Whether it is a document with hidden text, which takes only an answer for that.
+    is_document: bool,
 }
 
 impl LayoutPlace {
@@ -35,7 +38,8 @@ impl LayoutPlace {
     pub fn takes(&self, setting: &str) -> bool {
         let is_sheet = is_named_as_workbook(self.file.as_ref());
         match setting {
-            NAME => true,
+            HIDDEN_TEXT => self.is_document,
+            NAME => !self.is_document,
             SHEET | "hidden-rows" | "hidden-columns" => is_sheet,
             "encoding" | "delimiter" => self.has_layout && !is_sheet,
             _ => self.has_layout,
@@ -59,9 +63,15 @@ impl LayoutEditor {
             });
         let others = unreadable.chain(found.sheets.iter().cloned()).map(|file| (file, true));
 
-        let places =
-            tables.chain(others).map(|(file, has_layout)| LayoutPlace { file, has_layout });
-        let mut places = Vec::from_iter(places);
+        let places = tables.chain(others).map(|(file, has_layout)| LayoutPlace {
+            file,
+            has_layout,
+            is_document: false,
+        });
+        let documents = found.files.iter().filter(|source| has_hidden_text(source)).map(|source| {
+            LayoutPlace { file: source.name.clone(), has_layout: false, is_document: true }
+        });
+        let mut places = Vec::from_iter(places.chain(documents));
         places.sort();
         places.dedup();
         LayoutEditor { dictionary, places }
@@ -106,7 +116,7 @@ impl LayoutEditor {
 
     /// States one setting of a table, a workbook or a sheet. `auto` withdraws a statement.
     pub fn state(&mut self, table: &str, setting: &str, value: &str) -> Result<(), Message> {
-        let place = self.find(table)?.clone();
+        let place = self.find(table, setting == HIDDEN_TEXT)?.clone();
         let mut tables = self.dictionary.tables().to_vec();
         let at = self.entry(&mut tables, &place.file, setting);
         if setting == NAME {
@@ -130,7 +140,8 @@ impl LayoutEditor {
 
     /// The place that a person means: by its file, its path or name without the extension, or as
     /// messages write a sheet, `ward.xlsx/Visits`.
-    fn find(&self, table: &str) -> Result<&LayoutPlace, Message> {
+    fn find(&self, table: &str, is_document: bool) -> Result<&LayoutPlace, Message> {
+        let alike = || self.places.iter().filter(move |place| place.is_document == is_document);
         let sheet = table.rsplit_once('/').map(|(book, sheet)| sheets::sheet_file(book, sheet));
         let book = sheets::book_file(table);
         let name = sheets::file_name(table, &[]);
@@ -141,17 +152,23 @@ impl LayoutEditor {
             },
             &|file| table_name(file) == name,
         ];
-        let mut matches = tests
-            .into_iter()
-            .map(|fits| Vec::from_iter(self.places.iter().filter(|place| fits(&place.file))));
+        let mut matches =
+            tests.into_iter().map(|fits| Vec::from_iter(alike().filter(|place| fits(&place.file))));
         let found = matches.find(|found| !found.is_empty());
         if let Some([place]) = found.as_deref() {
             return Ok(place);
         }
-        let places = found.unwrap_or_else(|| self.places.iter().collect());
+        let places = found.unwrap_or_else(|| alike().collect());
         let files =
             Message::from(list(&Vec::from_iter(places.iter().map(|it| it.file.clone())), 12));
         let table = table.escape_debug().to_string();
+        if is_document {
+            return Err(message!(
+                "schema.layout",
+                "`{table}` names no single document with covered or invisible text",
+                "`{table}` 未能唯一对应含有被遮盖或不可见文字的文档"
+            ));
+        }
         Err(message!(
             "schema.no_table",
             "`{table}` names no single table of the input; write one of {files}",
@@ -166,7 +183,7 @@ impl LayoutEditor {
         let is_only = self.places.iter().filter(|place| series(&place.file) == own).count() == 1;
         let exact = tables.iter().position(|table| table.file == file);
         let earlier = tables.iter().rposition(|table| series(&table.file) == own);
-        exact.or(earlier.filter(|_| is_only)).unwrap_or_else(|| {
+        exact.or(earlier.filter(|_| is_only && setting != HIDDEN_TEXT)).unwrap_or_else(|| {
             let layout = self.layout(file);
             tables.push(Table { file: file.to_owned(), layout, ..Table::default() });
             tables.len() - 1
@@ -208,5 +225,6 @@ fn check_fit(place: &LayoutPlace, setting: &str) -> Result<(), Message> {
     ))
 }
 
+const HIDDEN_TEXT: &str = "hidden-text";
 const NAME: &str = "name";
 const SHEET: &str = "sheet";

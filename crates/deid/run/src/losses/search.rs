@@ -18,9 +18,11 @@ use medveil_scratch::Content;
 use super::names::NameSource;
 use super::{Loss, gaps};
 use crate::error::{DatasetError, is_malformed};
+use crate::formats::documents::has_hidden_text;
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, messages, texts};
 use crate::layouts::Layouts;
+use crate::layouts::hidden::is_read;
 use crate::request::Request;
 use crate::scan::{Scanned, scan_checked};
 use crate::source::{Source, SourceError, Sources, content};
@@ -174,7 +176,8 @@ pub(crate) fn scan_readable(
     let (mut unreadable, mut first_error) = (take_listed(&mut found, dictionary.tables()), None);
     unreadable.extend(gaps::take(&mut found)?);
     let (mut files, mut sources) = (Vec::new(), Vec::new());
-    for source in found.files {
+    for mut source in found.files {
+        source.hidden.text = !is_read(source.layout.hidden_text) && has_hidden_text(&source);
         match scan_checked(&source, options, job) {
             Ok((scanned, damaged)) => {
                 let is_lost = scanned.columns.is_empty() && damaged.len() >= source.images.len();

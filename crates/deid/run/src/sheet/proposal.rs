@@ -124,6 +124,7 @@ impl<'a> SheetProposer<'a> {
             ));
         }
         notes.extend(self.files.notes());
+        notes.extend(crate::layouts::hidden::unanswered_documents(self.sources));
         let listed: BTreeSet<&str> = self.names.iter().map(|(file, _)| file.as_str()).collect();
         let others = self.sources.iter().map(Source::input_name).filter(|it| !listed.contains(it));
         let others: Vec<String> = others.map(str::to_owned).collect();

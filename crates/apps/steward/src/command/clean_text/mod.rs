@@ -15,6 +15,7 @@ use medveil_documents::DocumentError;
 use medveil_errors::Coded;
 use medveil_notes::{Cleaner, Decision, EnglishModel, LanguageModel, Model};
 use medveil_run::{Loss, Stage, input_name, require_accepted};
+use medveil_schema::Inclusion;
 use serde_json::json;
 
 use self::inputs::{Inputs, Note};
@@ -68,7 +69,10 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
                 explained = explanation.add(&note.name, decision);
             }
         };
-        let cleaner = NoteCleaner { cleaner, list, encoding: args.encoding, tell };
+        let answer =
+            dictionary.table(&input_name(&note.origin)).and_then(|it| it.layout.hidden_text);
+        let reads_hidden = answer == Some(Inclusion::Read);
+        let cleaner = NoteCleaner { cleaner, list, encoding: args.encoding, reads_hidden, tell };
         let written = write(cleaner, note, &stage.path().join(&note.name));
         let is_unreadable = DocumentError::is_cause_of;
         match explained.and(written) {

@@ -19,6 +19,8 @@ pub(super) struct NoteCleaner<'a> {
     pub(super) cleaner: Cleaner<'a>,
     pub(super) list: Option<&'a Known>,
     pub(super) encoding: Option<Encoding>,
+    /// Whether a person has answered that the note's covered or invisible text is read.
+    pub(super) reads_hidden: bool,
     pub(super) tell: &'a mut dyn FnMut(&Decision<'_>),
 }
 
@@ -63,7 +65,8 @@ impl NoteCleaner<'_> {
         if container == Container::Cda {
             return self.cda(&Cda::parse(&decode_markup(&bytes, &fallback)?)?, output);
         }
-        let (extracted, mut text) = (container.extract(&bytes, &fallback)?, Vec::new());
+        let extracted = container.extract_as(&bytes, &fallback, self.reads_hidden)?;
+        let mut text = Vec::new();
         self.stream(&mut extracted.text.as_bytes(), &mut text)?;
         let text = match container {
             Container::Html => html_page(&String::from_utf8_lossy(&text)).into_bytes(),
