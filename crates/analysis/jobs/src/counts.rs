@@ -391,9 +391,8 @@ impl Places {
         measures: &[Numbered<'_>],
         centers: &[f64],
     ) -> rusqlite::Result<Connection> {
-        // An empty path is a temporary file without a name. It is only written if the cache is
-        // full.
-        let mut database = Connection::open("")?;
+        // Its file is only written if the cache is full.
+        let mut database = medveil_scratch_sql::open()?;
         database.execute_batch(&format!(
             "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA cache_size = -65536;
             PRAGMA temp_store = FILE; CREATE TABLE records (part INTEGER NOT NULL, {})",

@@ -8,8 +8,10 @@
 //! - A [`Spool`] is written like a temporary file, and becomes [`Spooled`] data.
 //! - A [`Storage`] writes sealed files, for data that a reader must find by a path.
 //! - [`Content`] reads all of these, or an ordinary file.
+//! - A [`BlockFile`] is read and written at any position, by a temporary database.
 //! - A [`Handle`] passes such data through an interface that takes a [`File`](std::fs::File).
 
+mod blocks;
 mod budget;
 mod content;
 mod handle;
@@ -19,6 +21,7 @@ mod sealed;
 mod spool;
 mod store;
 
+pub use crate::blocks::BlockFile;
 pub use crate::budget::add_spare_memory;
 pub use crate::content::{Content, read};
 pub use crate::handle::Handle;

@@ -1,5 +1,5 @@
-//! The temporary SQLite database on which rules with SQL run. It lives in a file, so that memory
-//! does not grow with the source.
+//! The temporary SQLite database on which rules with SQL run. It lives in an encrypted file, so
+//! that memory does not grow with the source.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -157,8 +157,7 @@ pub(super) fn check_interrupt(job: &Job<'_>) -> Result<(), Message> {
 }
 
 pub(super) fn connect() -> rusqlite::Result<Connection> {
-    // An empty path is a temporary file without a name, which ends with the process.
-    let connection = Connection::open("")?;
+    let connection = medveil_scratch_sql::open()?;
     connection.execute_batch("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN")?;
     // A misspelt name in double quotes must not become a string.
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, false)?;

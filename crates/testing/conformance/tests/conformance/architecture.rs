@@ -15,8 +15,10 @@ const FORMATS: [&str; 4] = ["medveil-table", "medveil-fhir", "medveil-hl7", "med
 const README: &str = include_str!("../../../../README.md");
 
 /// The crates that do not forbid `unsafe`, with the number of their exceptions: for vector
-/// instructions, for the module that calls Windows, and for pointers from Python.
-const WITH_UNSAFE: &[(&str, usize)] = &[("base/simd", 2), ("base/platform", 1), ("apps/python", 1)];
+/// instructions, for the module that calls Windows, for pointers from Python, and for SQLite's
+/// callbacks.
+const WITH_UNSAFE: &[(&str, usize)] =
+    &[("base/simd", 2), ("base/platform", 1), ("apps/python", 1), ("base/scratch-sql", 1)];
 
 #[test]
 fn dependencies_point_down_only() {
