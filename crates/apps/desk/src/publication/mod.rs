@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use self::{
     classes::Unclassified,
-    snapshot::{Snapshot, dataset_key},
+    snapshot::{Snapshot, dataset_key, install_key},
 };
 use crate::{
     Desk, Visitor,
@@ -286,8 +286,11 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
     Job::tracked(Arc::clone(&snapshot.input.progress), async move {
         let folder = snapshot.input.owner.clone();
         let plan = snapshot.draft.plan()?.map(|plan| plan.text());
+
+        // A new key waits here, so that a refused attempt leaves none in the node's folder.
         let key = dataset_key(&node, &label)?;
-        let (sources, sealing_key) = (node.join("sources"), key.clone());
+        let trial_key = if key.exists() { key.clone() } else { folder.aside().join("dataset.key") };
+        let (sources, sealing_key) = (node.join("sources"), trial_key.clone());
         let write = spawn(move |cancelled| snapshot.write(&sources, &sealing_key, cancelled));
         let (copy, schema) = write.await?;
         let schema = (!schema.tables().is_empty()).then(|| schema.to_toml());
@@ -298,7 +301,8 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
             arguments.push(option(name, file));
         }
         arguments.push(copy.path().into());
-        let dry_run = [arguments.clone(), words(&["--dry-run"])].concat();
+        let mut dry_run = [arguments.clone(), words(&["--dry-run"])].concat();
+        dry_run.push(option("key", &trial_key));
         let checked = json(&tools.run(&folder.aside(), dry_run).await?)?;
         let Some(classes) = Unclassified::from_json(&checked).corrections(&fields) else {
             return Ok(checked);
@@ -307,6 +311,9 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
             let file = folder.aside().join("classes.toml");
             tokio::fs::write(&file, classes).await?;
             arguments.push(option("classes", file));
+        }
+        if trial_key != key {
+            install_key(&trial_key, &key)?;
         }
         // With this note, commands such as `review` can read the copy.
         medveil_run::copies::note_key(copy.path(), &key)?;

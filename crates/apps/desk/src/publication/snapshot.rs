@@ -15,7 +15,10 @@ use std::{
 };
 
 use medveil_errors::message;
-use medveil_platform::{paths, private::TempFolder};
+use medveil_platform::{
+    paths,
+    private::{StagedFile, TempFolder},
+};
 use medveil_run::{Format, Source, copies, key_file, require_accepted};
 use medveil_schema::{Schema, Table, table_name};
 use medveil_scratch::{NewFile, Storage};
@@ -93,6 +96,15 @@ pub(super) fn dataset_key(node: &Path, label: &str) -> Result<PathBuf, Failed> {
         )));
     }
     Ok(node.join("keys").join(format!("dataset-{label}.key")))
+}
+
+/// Moves a new key into the node's folder. It never replaces one.
+pub(super) fn install_key(from: &Path, to: &Path) -> io::Result<()> {
+    let mut file = StagedFile::new_in(to.parent().unwrap_or(to))?;
+    io::copy(&mut File::open(from)?, &mut file)?;
+    file.as_file().sync_all()?;
+    file.persist_new(to)?;
+    fs::remove_file(from)
 }
 
 /// Returns the path of the copy, which lacks the `lost` images and the cells of `hidden` columns.
@@ -178,7 +190,11 @@ mod tests {
         assert!(dataset_key(node.path(), "../visits").is_err());
         let key = dataset_key(node.path(), "visits").unwrap();
         fs::create_dir(node.path().join("keys")).unwrap();
-        key_file::create(&key).unwrap();
+        let new = node.path().join("new.key");
+        for is_first in [true, false] {
+            key_file::create(&new).unwrap();
+            assert_eq!(install_key(&new, &key).is_ok(), is_first);
+        }
         let storage = copies::storage(&key_file::read(&key).unwrap());
         let path = write_source(&sources[0], (&BTreeSet::new(), &[]), &copy, &storage, &job);
         let path = path.unwrap();
