@@ -130,12 +130,13 @@ pub use intake::declared::{
 };
 pub use intake::full_text::{Unsearched, read_full_text};
 pub use intake::known::open_known_list;
+pub use intake::parts::missing_parts;
 pub use intake::parts::names::table_of_part;
 pub use layouts::hidden::Hidden;
 pub use layouts::names::name_all_tables;
 pub use layouts::{LayoutEditor, LayoutPlace};
 pub use linked::compare_patients;
-pub use losses::search::{ScannedInputs, find_losses, lost_images};
+pub use losses::search::{ScannedInputs, damaged_tables, find_losses, lost_images};
 pub use losses::{Loss, OpenLosses, accept_losses, require_accepted};
 pub use needs::files::format_name as name_in_needs;
 pub use note_files::NOTE_FILES;

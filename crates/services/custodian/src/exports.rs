@@ -53,6 +53,8 @@ pub(crate) struct Export<'a> {
     pub(crate) registered: &'a Versioned<Registered>,
     /// The details of a fault that the steward has accepted.
     pub(crate) accepted: Option<&'a str>,
+    /// The damaged tables whose loss the steward has accepted.
+    pub(crate) lost: &'a [String],
 }
 
 /// The result of examining the copy of an export.
@@ -169,6 +171,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut new_files = SchemaFile::parse(&schema).unwrap_or_default();
         let new = Snapshot { folder: &new_folder, schema: &new_files };
         let mut comparison = changes::count(old, new, &settings.patient)?;
+        comparison.sizes.retain(|size| !export.lost.contains(&size.name));
         let is_noisy = self.has_noisy_release(id)?;
         let (sizes, redraws_noise) = (&comparison.sizes, is_noisy && comparison.rewrites_records);
         let checked = self.check_export(id, &Dataset::read(&new_folder, &schema)?);

@@ -37,7 +37,7 @@
 //! | [`ledger`], `vault` | the interfaces to ledger and custody: [`Ledger`], [`Vault`] |
 //! | [`store`], `files` | the private database; private folders and files |
 //! | `live_source`, `source` | the present files of a dataset; a registered copy of them |
-//! | `losses` | what could not be read from a source |
+//! | `losses`, `lost_tables` | what could not be read from a source; exports without a table |
 //! | `database_source` | the results of queries, as the present files of a dataset |
 //! | `fhir_source` | the resources of a FHIR server, as the present files of a dataset |
 //! | `pacs_source` | the studies of a PACS, as the present files of a dataset |
@@ -132,6 +132,7 @@ mod linkage;
 mod linked_codes;
 mod live_source;
 mod losses;
+mod lost_tables;
 mod membership;
 mod models;
 mod omissions;

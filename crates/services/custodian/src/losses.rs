@@ -5,24 +5,24 @@ use std::path::Path;
 use medveil_deid_core::job::Job;
 use medveil_errors::{Message, phrase};
 use medveil_ledger::{Digest, Slug};
-use medveil_run::{Loss, Source, lost_images};
+use medveil_run::{Loss, Source, damaged_tables, lost_images, missing_parts};
 use medveil_scratch::Content;
 use medveil_words::Language;
 use rusqlite::{OptionalExtension as _, params};
 
-use crate::confirmed_schema::ConfirmedSchema;
+use crate::confirmed_schema::{ConfirmedSchema, read_dictionary};
 use crate::error::{JobError, file_fault};
 use crate::reason::Reason;
 use crate::records::images::MAX_IMAGE;
 use crate::settings::Settings;
 use crate::source_fault::SourceFault;
 use crate::store::{Store, StoreError, integer};
-use crate::versions::reading_tables;
+use crate::versions::{reading_tables, unreadable};
 
 /// The file in a release that lists them. Its extension is not that of data.
 pub const LOSSES: &str = "delivery-losses.lst";
 
-/// A version without a row has the records of the one before, and so its losses. The images that
+/// A version without a row has the records of the one before, and so its losses. The files that
 /// `dataset accept` has covered are known by digests, since their names may name patients.
 pub(crate) const TABLE: &str = "
     CREATE TABLE IF NOT EXISTS version_losses (
@@ -31,37 +31,60 @@ pub(crate) const TABLE: &str = "
     );
     CREATE TABLE IF NOT EXISTS accepted_losses (loss TEXT PRIMARY KEY) WITHOUT ROWID;";
 
-/// The images of a source that cannot be read.
-#[derive(Default)]
-pub(crate) struct LostImages {
-    count: usize,
-    /// Those that nobody has accepted.
+/// What a source lacks, or has in files that cannot be read.
+pub(crate) struct SourceLosses {
+    images: usize,
+    tables: usize,
+    /// Those that nobody has accepted, and the names of all damaged tables.
     open: Vec<Loss>,
+    damaged: Vec<String>,
 }
 
-impl LostImages {
-    /// A loss is accepted if the dataset's dictionary says so, or if `before`, the copy of the
-    /// latest version, has it already.
+impl SourceLosses {
+    /// The lost images and the missing parts of tables. A loss is accepted if the dataset's
+    /// dictionary says so, or if `before`, the copy of the latest version, has it already.
     pub(crate) fn find(
         (folder, sources): (&Path, &[Source]),
         before: Option<&Path>,
         label: Slug,
         settings: &Settings,
-    ) -> Result<LostImages, Reason> {
-        if sources.iter().all(|source| source.images().is_empty()) {
-            return Ok(LostImages::default());
-        }
+    ) -> Result<SourceLosses, Reason> {
         let job = Job { memory: MAX_IMAGE, ..reading_tables(settings) };
         // The error would name a file, and the names of images often name patients.
         let unopened = |_| Reason::Source { fault: "an image cannot be opened".into() };
         let mut open = lost_images(folder, sources, &job).map_err(unopened)?;
-        let (count, dictionary) = (open.len(), ConfirmedSchema::read(&settings.plans, label)?);
-        let is_old = |loss: &Loss| {
-            let copy = before.and_then(|before| Content::open(before.join(&loss.file)).ok());
-            copy.is_some_and(|copy| copy.size().is_ok_and(|size| size == loss.bytes))
-        };
-        open.retain(|loss| !dictionary.accepts(loss) && !is_old(loss));
-        Ok(LostImages { count, open })
+        let parts = missing_parts(folder, sources);
+        let (images, tables) = (open.len(), parts.len());
+        open.extend(parts);
+
+        if !open.is_empty() {
+            let dictionary = ConfirmedSchema::read(&settings.plans, label)?;
+            let is_old = |loss: &Loss| {
+                let copy = before.and_then(|before| Content::open(before.join(&loss.file)).ok());
+                copy.is_some_and(|copy| copy.size().is_ok_and(|size| size == loss.bytes))
+            };
+            open.retain(|loss| !dictionary.accepts(loss) && !is_old(loss));
+        }
+        Ok(SourceLosses { images, tables, open, damaged: Vec::new() })
+    }
+
+    /// The damaged tables, if the source can do without all of them.
+    pub(crate) fn of_tables(
+        sources: &[Source],
+        label: Slug,
+        settings: &Settings,
+    ) -> Result<SourceLosses, Reason> {
+        let dictionary = read_dictionary(&settings.plans, label)?;
+        let mut open =
+            damaged_tables(sources, &dictionary, &reading_tables(settings)).map_err(unreadable)?;
+        let damaged = Vec::from_iter(open.iter().map(|loss| loss.file.clone()));
+        open.retain(|loss| loss.accepted_by(&dictionary).is_none());
+        Ok(SourceLosses { images: 0, tables: damaged.len(), open, damaged })
+    }
+
+    /// The names of the damaged tables.
+    pub(crate) fn files(&self) -> Vec<String> {
+        self.damaged.clone()
     }
 
     /// Closes the losses that the steward has accepted earlier, or does now with the details of
@@ -101,14 +124,20 @@ impl LostImages {
             format!("{}, {} bytes: {}", loss.file.escape_debug(), loss.bytes, loss.cause)
         };
         let files: Vec<String> = self.open.iter().map(line).collect();
-        let finding = format!("unreadable images: {}", files.len());
+        let finding = format!("unreadable or missing files: {}", files.len());
         (!files.is_empty()).then(|| SourceFault::incomplete(&finding, &files.join("; ")))
     }
 
-    /// The line for recipients.
-    pub(crate) fn message(&self) -> Option<Message> {
-        let count = self.count;
-        (count > 0).then(|| phrase!("unreadable images: {count}", "无法读取的图像：{count} 幅"))
+    /// The lines for recipients.
+    pub(crate) fn messages(&self) -> Vec<Message> {
+        let SourceLosses { images, tables, .. } = *self;
+        let of_images = phrase!("unreadable images: {images}", "无法读取的图像：{images} 幅");
+        let of_tables = phrase!(
+            "unreadable or incomplete tables: {tables}",
+            "无法读取或不完整的表：{tables} 张"
+        );
+        let lines = [(images > 0).then_some(of_images), (tables > 0).then_some(of_tables)];
+        lines.into_iter().flatten().collect()
     }
 }
 

@@ -23,7 +23,7 @@ use crate::keys::dataset_study;
 use crate::layout::{Layout, SchemaFile};
 use crate::ledger::Reader;
 use crate::live_source::LiveSources;
-use crate::losses::LostImages;
+use crate::losses::SourceLosses;
 use crate::persons::{self, Declaration, MappedSource, Roster};
 use crate::profile::{Refusers, profile};
 use crate::reason::Reason;
@@ -224,8 +224,9 @@ fn read(
     let (sources, scratch) = (&live(&input)?, work.path());
     // Once the node has taken the dataset, its exports wait for `dataset accept` instead.
     let is_new = !settings.folder.join("sources").join(dataset.label.as_str()).exists();
-    let images = is_new.then(|| LostImages::find((&input, sources), None, dataset.label, settings));
-    if let Some(fault) = images.transpose()?.and_then(|images| images.fault()) {
+    let losses =
+        is_new.then(|| SourceLosses::find((&input, sources), None, dataset.label, settings));
+    if let Some(fault) = losses.transpose()?.and_then(|losses| losses.fault()) {
         let advice = "repair them, or accept their loss with `medveil review --accept-loss`";
         return Err(Reason::Source { fault: format!("{}; {advice}", fault.details) }.into());
     }

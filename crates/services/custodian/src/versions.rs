@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
+use medveil_errors::Message;
 use medveil_ledger::action::dataset_update::Changes;
 use medveil_ledger::action::{DatasetRegister, DatasetUpdate};
 use medveil_ledger::state::dataset::{Dataset as Registered, Fingerprint, Level};
@@ -34,7 +35,7 @@ use crate::interrupt::{Interrupt, Point};
 use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, latest};
 use crate::live_source::{self, Listing};
-use crate::losses::LostImages;
+use crate::losses::SourceLosses;
 use crate::persons::MappedSource;
 use crate::reason::Reason;
 use crate::records::MAX_RECORD;
@@ -43,6 +44,23 @@ use crate::settings::{DatasetSettings, Place, Settings};
 use crate::source::{Dataset, live};
 use crate::source_fault::SourceFault;
 use crate::vault::Vault;
+
+/// What a live source has now.
+#[derive(Clone, Copy)]
+pub(crate) struct Reading<'a> {
+    pub(crate) id: DatasetId,
+    pub(crate) settings: &'a DatasetSettings,
+    pub(crate) mapping: Option<&'a Mapping>,
+    pub(crate) registered: Option<&'a Versioned<Registered>>,
+    /// The details of a fault that the steward has accepted.
+    pub(crate) accepted: Option<&'a str>,
+    /// The local file or folder, and its data files.
+    pub(crate) input: &'a Path,
+    pub(crate) sources: &'a [Source],
+    /// What recipients are told that it lacks, and the damaged tables that were taken out of it.
+    pub(crate) losses: &'a [Message],
+    pub(crate) lost: &'a [String],
+}
 
 /// What became of a version that somebody else has registered from the same records.
 enum Adoption {
@@ -191,25 +209,56 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let is_locked = before.as_deref().is_some_and(copies::is_locked);
         let before = before.filter(|_| !is_locked);
         let (buckets, before) = (&self.settings.buckets, before.as_deref());
-        let (mut sources, mut losses) =
+        let (sources, mut losses) =
             self.live_sources.files(settings, listing, buckets, before, &folder)?;
         let latest = registered.as_ref().map_or(0, |registered| registered.version);
         let copied = base.as_ref().map_or(0, |(copied, ..)| *copied);
-        let mut input = settings.path.local().unwrap_or(&folder);
+        let input = settings.path.local().unwrap_or(&folder);
 
         // A version that is already registered must be copied as it is, with all its losses.
-        let mut images =
-            LostImages::find((input, &sources), before, settings.label, &self.settings)?;
-        images.settle(&self.store, settings.label, accepted)?;
-        let fault = images.fault();
+        let mut found =
+            SourceLosses::find((input, &sources), before, settings.label, &self.settings)?;
+        found.settle(&self.store, settings.label, accepted)?;
+        let fault = found.fault();
         if fault.is_some() && copied == latest {
             return Ok(fault);
         }
-        losses.extend(images.message());
+        losses.extend(found.messages());
+
+        let reading = Reading {
+            id,
+            settings,
+            mapping,
+            registered: registered.as_ref(),
+            accepted,
+            input,
+            sources: &sources,
+            losses: &losses,
+            lost: &[],
+        };
+        match self.take_reading(&reading) {
+            Err(JobError::Reason(reason @ Reason::Source { .. })) if copied == latest => {
+                self.take_readable(&reading, reason)
+            }
+            other => other,
+        }
+    }
+
+    /// Updates the ledger's version and the copy to a reading. Returns why it waits instead.
+    pub(crate) fn take_reading(
+        &mut self,
+        reading: &Reading<'_>,
+    ) -> Result<Option<SourceFault>, JobError> {
+        let Reading { id, settings, mapping, registered, accepted, losses, lost, .. } = *reading;
+        let (mut input, mut sources) = (reading.input, reading.sources.to_vec());
+        let base = self.store.versions(settings.label)?.pop();
+        let latest = registered.map_or(0, |registered| registered.version);
+        let copied = base.as_ref().map_or(0, |(copied, ..)| *copied);
+        let is_locked = base.is_some() && copies::is_locked(&self.copy(settings, copied));
 
         // This reading becomes the next version, or the copy of one that is already registered.
         for version in [latest, latest + 1].into_iter().filter(|version| *version > copied) {
-            self.store.set_losses(settings.label, version, &losses)?;
+            self.store.set_losses(settings.label, version, losses)?;
         }
 
         let scratch = &self.settings.folder.clone();
@@ -230,7 +279,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let source =
             &Conversion { dataset: settings, input, sources: &sources, dictionary, scratch };
-        let Some(registered) = &registered else {
+        let Some(registered) = registered else {
             self.copy_converted(source, source.all()?.as_ref(), 1, None)?;
             return self.register(id, settings, 1).map(|()| None);
         };
@@ -260,7 +309,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         let Some((copied, _, schema)) = &base else { return Ok(None) };
-        self.take_export(&Export { id, source, base: (*copied, schema), registered, accepted })
+        self.take_export(&Export {
+            id,
+            source,
+            base: (*copied, schema),
+            registered,
+            accepted,
+            lost,
+        })
     }
 
     /// Copies a version that somebody else registered. It must match the local source, converted

@@ -100,6 +100,35 @@ impl Converted {
         Ok(Some(converted))
     }
 
+    /// Links to all files of the folder `input` but the `lost` ones, in a new folder in `scratch`.
+    ///
+    /// # Errors
+    /// The input is unreadable, or the folder cannot be made.
+    pub fn without(
+        input: &Path,
+        lost: &[String],
+        scratch: &Path,
+    ) -> Result<Converted, SourceError> {
+        let found = discover_plain(&[input.to_owned()])?;
+        let fail = |error| read_error(scratch, error);
+        let folder = TempFolder::new_in(scratch, "run-", "").map_err(fail)?;
+        let rest = Converted { folder, tables: BTreeSet::new() };
+        for source in found.files.iter().filter(|source| !lost.contains(&source.name)) {
+            if !source.format.is_folder() {
+                rest.link(&source.path, &source.name).map_err(fail)?;
+            }
+            for image in source.images() {
+                rest.link(&image.path, &image.name).map_err(fail)?;
+            }
+        }
+
+        // Skipped files show missing parts, and how the tables were mapped.
+        for name in found.skipped.iter().filter(|name| input.join(name).is_file()) {
+            rest.link(&input.join(name), name).map_err(fail)?;
+        }
+        Ok(rest)
+    }
+
     /// The names of the tables into which some of these files are converted.
     pub fn tables_of(sources: &[Source], label: &str, dictionary: &Schema) -> BTreeSet<String> {
         let layouts = &Layouts::new(dictionary);

@@ -113,6 +113,20 @@ pub(crate) fn require_names(
     if reasons.is_empty() { Ok(()) } else { Err(DatasetError::refused_early(request, reasons)) }
 }
 
+/// Whether any plan may need the names in a lost table. A node loses it before it knows its plans.
+pub(super) fn is_needed(loss: &Loss, dictionary: &Schema) -> bool {
+    let has_names = match entry(dictionary, &loss.file) {
+        Some(table) => table.columns.iter().any(is_personal),
+        None => loss.names != NameSource::None,
+    };
+    let mut columns = dictionary.tables().iter().flat_map(|table| &table.columns).peekable();
+    let is_text =
+        |it: &Column| it.kind == Some(Kind::FreeText) || it.value_type == ValueType::Narrative;
+
+    // Without a dictionary, nothing says that there is no text.
+    has_names && (columns.peek().is_none() || columns.any(|it| is_text(it) && !it.remove))
+}
+
 /// The released files with cleaned text, sorted.
 fn files_with_text<'a>(released: &'a Released, read: &Schema) -> Vec<&'a str> {
     let mut files = Vec::new();

@@ -15,14 +15,14 @@ use medveil_hl7::{Fault, FileError};
 use medveil_schema::{Schema, Table};
 use medveil_scratch::Content;
 
-use super::names::NameSource;
+use super::names::{NameSource, is_needed};
 use super::{Loss, gaps};
 use crate::error::{DatasetError, is_malformed};
 use crate::formats::documents::has_hidden_text;
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, messages, texts};
-use crate::layouts::Layouts;
 use crate::layouts::hidden::is_read;
+use crate::layouts::{Layouts, reading};
 use crate::request::Request;
 use crate::scan::{Scanned, scan_checked};
 use crate::source::{Source, SourceError, Sources, content};
@@ -147,6 +147,40 @@ pub fn lost_images(
                 losses.push(Loss { file, bytes, cause, names: NameSource::Image });
             }
         }
+    }
+    Ok(losses)
+}
+
+/// The damaged tables among a dataset's `sources`, if it can do without them: something else is
+/// left, and its free text does not need their names. Otherwise there are none.
+///
+/// # Errors
+/// The job is interrupted.
+pub fn damaged_tables(
+    sources: &[Source],
+    dictionary: &Schema,
+    job: &Job<'_>,
+) -> Result<Vec<Loss>, DatasetError> {
+    let (layouts, mut losses) = (Layouts::new(dictionary), Vec::new());
+    for source in sources.iter().filter(|source| source.format.table().is_some()) {
+        // A table with a stated layout is converted before it is registered.
+        let mut source = Source { layout: layouts.layout(&source.name), ..source.clone() };
+        if source.format == Format::Csv && !source.layout.is_empty() {
+            source.as_stored = false;
+            if reading::follow(&mut source).is_err() {
+                continue;
+            }
+        }
+        match scan_checked(&source, Options::default(), job) {
+            Ok(_) => {}
+            Err(error) if error.is_interrupt() => return Err(error),
+            Err(error) => {
+                losses.extend(fault(&error, &source).map(|cause| Loss::of_source(&source, cause)));
+            }
+        }
+    }
+    if losses.len() == sources.len() || losses.iter().any(|loss| is_needed(loss, dictionary)) {
+        losses.clear();
     }
     Ok(losses)
 }

@@ -249,3 +249,42 @@ fn an_export_whose_ids_stop_matching_is_not_registered() {
     assert_eq!(export_labs(""), (false, 2));
     assert_eq!(export_labs("X9"), (true, 2));
 }
+
+/// A second table, with one value for each of twenty patients.
+fn second_table(header: &str, value: &str) -> String {
+    let rows = (1..=20).map(|number| format!("{},{value}\n", patient(number)));
+    format!("patient_id,{header}\n{}", String::from_iter(rows))
+}
+
+#[test]
+fn a_damaged_table_waits_until_the_steward_accepts_its_loss() {
+    let world = World::new(20);
+    world.chain().adopt_newest_rules();
+    let (path, labs) = (world.home.path().join("data/labs.csv"), second_table("glucose", "5.5"));
+    std::fs::write(&path, &labs).unwrap();
+    assert_eq!((fault(&world), version(&world)), (None, 1));
+
+    std::fs::write(&path, labs.replacen("P0009,5.5", "P0009,5.5,a,b", 1)).unwrap();
+    assert_eq!(fault(&world).as_deref(), Some("custodian.source_incomplete"));
+    accept(&world);
+    assert_eq!((fault(&world), version(&world)), (None, 2));
+    let copy = world.settings().folder.join("sources").join(LABEL).join("2");
+    assert!(copy.join("visits.csv").exists() && !copy.join("labs.csv").exists());
+
+    // The answer lasts while the file stays as it is.
+    assert_eq!((export(&world, &table(1..=21)), version(&world)), (None, 3));
+}
+
+#[test]
+fn the_loss_of_a_table_with_names_that_text_may_need_cannot_be_accepted() {
+    let world = World::new(20);
+    let notes = second_table("note", "Ada was seen today and her cough is much better now.");
+    std::fs::write(world.home.path().join("data/notes.csv"), notes).unwrap();
+    assert_eq!(fault(&world), None);
+
+    let names = second_table("patient_name", "Ada Brook").replacen("P0009,", "P0009,a,b,", 1);
+    std::fs::write(world.home.path().join("data/people.csv"), names).unwrap();
+    assert_eq!(fault(&world).as_deref(), Some("custodian.source"));
+    accept(&world);
+    assert_eq!((fault(&world).as_deref(), version(&world)), (Some("custodian.source"), 1));
+}

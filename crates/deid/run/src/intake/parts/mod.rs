@@ -64,6 +64,14 @@ pub(super) fn take_tables(root: &Path, entries: &mut Vec<InputFile>) -> Vec<Part
     tables.into_values().collect()
 }
 
+/// The numbers that are skipped by the parts among `files`, which were listed one by one in `root`.
+pub fn missing_parts(root: &Path, files: &[Source]) -> Vec<Loss> {
+    let tables = files.iter().filter(|file| file.in_folder && file.format.table().is_some());
+    let mut entries =
+        Vec::from_iter(tables.map(|file| InputFile::new(file.path.clone(), file.name.clone())));
+    take_tables(root, &mut entries).iter().filter_map(PartFolder::gap).collect()
+}
+
 impl PartFolder {
     /// The loss of a part whose number is skipped. Only a person knows whether it was ever written.
     pub(super) fn gap(&self) -> Option<Loss> {
