@@ -310,13 +310,13 @@ fn a_trial_is_recorded_together_with_its_papers_or_not_at_all() {
     };
 
     let blocked = papers();
-    std::fs::write(&cover, "in the way").unwrap();
+    fs::write(&cover, "in the way").unwrap();
     assert!(deliver_trial(&key, &trial, blocked).is_err());
     assert_eq!(deliveries(), 0);
 
-    std::fs::remove_file(&cover).unwrap();
+    fs::remove_file(&cover).unwrap();
     deliver_trial(&key, &trial, papers()).unwrap();
-    assert_eq!((deliveries(), std::fs::read_to_string(&cover).unwrap().as_str()), (1, "first"));
+    assert_eq!((deliveries(), fs::read_to_string(&cover).unwrap().as_str()), (1, "first"));
 }
 
 #[test]
