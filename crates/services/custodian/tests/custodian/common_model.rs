@@ -64,6 +64,7 @@ fn stated(world: &World, version: u64) -> String {
 #[test]
 fn a_release_has_the_models_tables_of_consenting_patients_and_passes_its_audit() {
     let world = hospital("labs").consenting(1..=15);
+    confirm_source(&world, "known-as = 'chart', OK");
     let request = world.granted();
     turn(&world);
     let read =
@@ -136,6 +137,7 @@ fn a_column_that_was_not_confirmed_as_a_result_confirms_no_mapped_one() {
 #[test]
 fn pooled_measurements_lead_to_their_release() {
     let world = hospital("labs").consenting(1..=15);
+    confirm_source(&world, "known-as = 'chart', OK");
     let request = world.granted();
     turn(&world);
     let site = Site::open("north", &world.release_folder(request, 1), &job()).unwrap();
@@ -183,6 +185,7 @@ fn rows_that_contradict_the_registered_mapping_fail_their_audit() {
         let text = text.replace("= 0.05", "= 0.06");
         fs::write(home.join("data").join(file.file_name()), text).unwrap();
     }
+    world.confirm().unwrap();
     let world = world.consenting(1..=15);
     let request = world.granted();
     turn(&world);

@@ -320,9 +320,10 @@ fn an_older_dictionary_keeps_its_classes_and_its_registration() {
         table.columns.iter_mut().for_each(|it| (it.data_class, it.clinical_role) = (None, None));
     }
     let bare = Export { dictionary: Schema::default(), ..NAMED.clone() };
-    let (world, text) = (bare.hospital(), Schema::new(tables).to_toml());
+    let [world, without] = [(); 2].map(|()| World { has_steward: false, ..bare.hospital() });
+    let text = Schema::new(tables).to_toml();
     write_dictionary(&world, &text.replace("version = 4", "version = 2"));
-    assert_eq!(listed_classes(&world), listed_classes(&bare.hospital()));
+    assert_eq!(listed_classes(&world), listed_classes(&without));
 
     write_dictionary(&world, &text);
     assert_eq!(world.keeper().turn().unwrap().faulty, []);

@@ -93,7 +93,7 @@ impl Scene {
 pub fn missing(world: &World, request: RequestId) -> Vec<u8> {
     let rows = world.released(request, world.posted(request).unwrap().version);
     let notes = BTreeSet::from_iter(rows.iter().map(|row| row[1].clone()));
-    SHARED.into_iter().filter(|person| !notes.contains(&format!("n{person}"))).collect()
+    SHARED.filter(|person| !notes.contains(&format!("n{person}"))).collect()
 }
 
 #[test]
