@@ -57,8 +57,6 @@ pub(crate) struct Inspection {
     pub is_skipped: bool,
     pub is_covered: bool,
     lacks_pixels: bool,
-    /// Whether an area of a mask lies outside the image.
-    has_stray_mask: bool,
     /// The numbers of the plan's masks that apply.
     masks: Vec<usize>,
     preview: Option<Preview>,
@@ -79,8 +77,6 @@ pub struct PixelCounts {
     pub rejected: u64,
     /// Released images that describe pixels but have none.
     pub without_pixels: u64,
-    /// Released images that match a mask with an area outside them.
-    pub stray_masks: u64,
     /// The decisions that matched no image.
     pub unused_decisions: BTreeSet<ImageId>,
     /// The plan's masks that matched no image, counted from 0.
@@ -134,12 +130,9 @@ impl Inspector {
             is_skipped: has_pixels,
             is_covered: false,
             lacks_pixels: lacks_pixels(set),
-            has_stray_mask: false,
             masks: (0..self.masks.len()).filter(|at| self.masks[*at].matches(set)).collect(),
             preview: None,
         };
-        inspection.has_stray_mask =
-            inspection.masks.iter().any(|at| self.masks[*at].lies_outside(set));
         if series_decision == Some(&ImageDecision::Reject) {
             inspection.decision = Some(ImageDecision::Reject);
         }
@@ -212,7 +205,12 @@ impl Inspector {
         findings.scan(&frames, pixels.store, searches.then_some(risk), search)?;
         inspection.is_skipped = !searches;
         let Findings { mut areas, text_frame, .. } = findings;
+
+        // A mask that was drawn for another size protects nothing here, so a person must look.
+        let has_stray_mask = inspection.decision.is_none()
+            && inspection.masks.iter().any(|at| self.masks[*at].lies_outside(set));
         let reason = match text_frame {
+            _ if has_stray_mask => Some(Withheld::StrayMask),
             _ if searches && set.text(BURNED_IN) == "YES" => Some(Withheld::Annotated),
             Some(_) => Some(Withheld::Text),
             None => (!areas.is_empty()).then_some(Withheld::Device),
@@ -226,7 +224,7 @@ impl Inspector {
         // An element holds less than 4 GiB.
         let room = if let Store::File(..) = pixels.store { u32::MAX as usize - 1 } else { limit };
         let fits = frames.is_native() || frames.shape.size() <= room;
-        Ok(if covers && fits && !areas.is_empty() {
+        Ok(if covers && fits && !has_stray_mask && !areas.is_empty() {
             Verdict::Covered(Box::new(Cover { frames, areas, encoding: set.encoding }))
         } else {
             Verdict::Withheld(reason)
@@ -273,7 +271,6 @@ impl Inspector {
             Some(Outcome::Released(_)) => {
                 counts.covered += u64::from(is_covered);
                 counts.without_pixels += u64::from(inspection.lacks_pixels);
-                counts.stray_masks += u64::from(inspection.has_stray_mask);
                 counts.accepted += u64::from(decision.is_some());
                 counts.uninspected += u64::from(is_skipped && decision.is_none());
                 None

@@ -37,6 +37,8 @@ pub enum Withheld {
     /// Images of its class often contain text, and its pixels are compressed by a codec that is not
     /// read.
     Compressed,
+    /// An area of the plan lies outside it, so the text that it should cover may be elsewhere.
+    StrayMask,
     /// The pixels do not match their description.
     Unreadable,
     /// It is not an image but a directory. The release changes the file names that it lists.
@@ -64,6 +66,7 @@ impl Withheld {
             Withheld::Text => "图像中疑似有烧录文字",
             Withheld::Device => "此类设备会把患者信息写入图像",
             Withheld::Compressed => "压缩格式不受支持，或单帧所需内存超过 `--memory`",
+            Withheld::StrayMask => "方案的遮罩区域落在画面之外",
             Withheld::Unreadable => "像素数据与图像属性不符",
             Withheld::Directory => "文件目录（DICOMDIR），其中的文件名在发布包中已改变",
             Withheld::Overlay => "像素中嵌有叠加层",
@@ -83,6 +86,7 @@ impl fmt::Display for Withheld {
                 "it cannot be searched for burnt-in text: its compression is unsupported, or a \
                  frame needs more than `--memory`"
             }
+            Withheld::StrayMask => "an area that the plan covers lies outside the image",
             Withheld::Unreadable => "the pixels are not those that the image describes",
             Withheld::Overlay => "an overlay is stored within the pixels",
             Withheld::Recognizable => "the image says that the patient can be recognised in it",

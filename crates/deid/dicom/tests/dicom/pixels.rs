@@ -224,7 +224,7 @@ fn the_action_clean_pixels_does_what_the_option_does() {
 
 #[test]
 fn the_areas_of_a_plan_are_covered_in_every_image_or_it_is_withheld() {
-    let plan = clean_pixels("{ clean-pixels = { areas = [[2, 1, 999, 2], [500, 500, 9, 9]] } }");
+    let plan = clean_pixels("{ clean-pixels = { areas = [[2, 1, 999, 2]] } }");
     let number = |tag, number: u16| element(tag, "US", &number.to_le_bytes());
     let shape = [number(0x0028_0010, 4), number(0x0028_0011, 4), number(0x0028_0100, 8)];
     let slice = |pixels| with(&[&shape[..], &[pixels]].concat());
@@ -232,5 +232,14 @@ fn the_areas_of_a_plan_are_covered_in_every_image_or_it_is_withheld() {
     assert!(out.ends_with(b"abcdef\0\0ij\0\0mnop"));
     for unread in [fragments(&[vec![1; 8]]), element(0x7fe0_0008, "OB", &[1; 64])] {
         assert!(matches!(run(&plan, &slice(unread)), Ok(Outcome::Withheld(_))));
+    }
+}
+
+#[test]
+fn an_image_that_a_mask_misses_is_withheld() {
+    let plan = clean_pixels("{ clean-pixels = { areas = [[0, 0, 99, 30], [0, 64, 99, 9]] } }");
+    for letters in [false, true] {
+        let outcome = run(&plan, &ultrasound(letters, "NO"));
+        assert!(matches!(outcome, Ok(Outcome::Withheld(Withheld::StrayMask))));
     }
 }

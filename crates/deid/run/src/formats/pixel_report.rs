@@ -53,12 +53,6 @@ pub(super) fn warnings(withheld: &[(String, Reason)], counts: &PixelCounts) -> V
     add("pixels-accepted", counts.accepted, "images accepted on review", "审核通过的图像");
     add("pixels-rejected", counts.rejected, "images rejected on review", "审核拒绝的图像");
     add(
-        "pixels-stray-mask",
-        counts.stray_masks,
-        "images whose mask has an area outside them",
-        "遮罩区域落在画面之外的图像",
-    );
-    add(
         Warning::INCOMPLETE_STUDY,
         counts.without_pixels,
         "images without pixel data, possibly truncated",
