@@ -177,8 +177,7 @@ impl Warning {
     pub fn is_urgent(&self) -> bool {
         matches!(
             self.code,
-            "identities-merged"
-                | "patient-identity"
+            "patient-identity"
                 | "source-order"
                 | "several-numbers"
                 | "files-grouped"
@@ -213,10 +212,6 @@ impl Warning {
     /// The same warning without counts of raw values.
     pub(super) fn without_numbers(&self) -> Warning {
         let words = match self.code {
-            "identities-merged" => words!(
-                "some distinct identifiers share a pseudonym",
-                "部分标识与其他标识得到同一假名，无法区分",
-            ),
             "unreadable-removed" => words!(
                 "some values could not be read by their action and were removed",
                 "部分取值无法按规则解析，已删除",
@@ -319,22 +314,6 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
             format!("reversible with the key: {}", reversible.join(", ")),
             format!("密钥持有者可还原：{}", reversible.join("、")),
         ));
-    }
-    for (column, _) in &outcome.columns {
-        let (name, merged) = (&column.finding.name, column.merged());
-        if merged > 0 {
-            found.push(Warning::new(
-                "identities-merged",
-                format!(
-                    "`{name}`: {merged} identifiers share their pseudonym with another; raise \
-                     `length`"
-                ),
-                format!(
-                    "“{name}”列有 {merged} 个标识与其他标识得到同一假名，无法区分；请增大 \
-                    `length`"
-                ),
-            ));
-        }
     }
     found.extend(of_order(plan, outcome.output.records));
     let assessment = &outcome.assessment;

@@ -16,7 +16,7 @@
 //! padded, so that the length of a token does not reveal a rare one.
 //!
 //! With short pseudonyms, two identities sometimes get the same one. [`Merged`] counts these cases,
-//! and the report has their number.
+//! and a table that has one is refused. A longer pseudonym begins with the shorter one.
 
 use std::borrow::Cow;
 use std::sync::Arc;

@@ -11,6 +11,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::{Knows, Privacy};
 use medveil_deid_core::receipt::FileReceipt;
+use medveil_errors::message;
 use medveil_report::{FileReport, Warning};
 use medveil_risk::Linker;
 use medveil_table::{LocalRecoding, Protection, TableContext, TableOutcome};
@@ -151,6 +152,23 @@ impl<'a> Release<'a> {
     }
 }
 
+/// Refuses a table in which two identifiers got one pseudonym: their records would be one person's.
+fn check_pseudonyms(source: &Source, outcome: &TableOutcome) -> Result<(), DatasetError> {
+    let mut columns = outcome.columns.iter().map(|(column, _)| column);
+    let Some(column) = columns.find(|column| column.merged() > 0) else { return Ok(()) };
+
+    let name = column.finding.name.escape_debug().to_string();
+    let reason = message!(
+        "plan.parameter",
+        "column `{name}`: different identifiers got the same pseudonym; raise `length` in the \
+         plan. A longer pseudonym begins with the shorter one, so earlier deliveries can still \
+         be joined",
+        "列 `{name}`：不同的标识得到了同一假名；请增大方案中的 `length`。\
+         加长后的假名以原假名开头，因此仍可与此前的交付关联"
+    );
+    Err(DatasetError::Unusable { file: source.path.display().to_string(), reason })
+}
+
 /// Each try writes the whole release, so there are only a few.
 const CLASS_FACTORS: [u64; 3] = [2, 4, 8];
 
@@ -269,6 +287,7 @@ impl<'a> ReleaseWriter<'a> {
                 .then_some(&bound.earlier.ties[..]),
         };
         let mut outcome = tables::release(request, source, &terms, beside, protection, place, job)?;
+        check_pseudonyms(source, &outcome)?;
         self.joins.observe(&schema.findings, &source.name, &outcome, request.study);
         bound.tables.shared.leave_out(take(&mut outcome.left_out));
         bound.tables.shared.end_table(&source.name);

@@ -1,4 +1,4 @@
-//! Inputs that are too large to infer a schema.
+//! Inputs that are too large for a schema, or for the pseudonyms of their plan.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -34,4 +34,33 @@ fn a_table_with_too_many_columns_is_refused_and_leaves_nothing() {
     let error = outcome.err().unwrap().to_string();
     assert!(error.contains("16385 columns, but a table may have at most 16384"), "{error}");
     assert_eq!(folder.path().read_dir().unwrap().count(), 1);
+}
+
+#[test]
+fn pseudonyms_that_merge_patients_stop_the_run_until_they_are_longer() {
+    let folder = tempfile::tempdir().unwrap();
+    let (inputs, out) = ([folder.path().join("patients.csv")], folder.path().join("out"));
+    // Among eight digits, a dozen pairs of these patients are expected to meet.
+    let rows: Vec<String> = (100_000..150_000).map(|number| format!("P{number},F")).collect();
+    std::fs::write(&inputs[0], format!("patient_id,sex\n{}\n", rows.join("\n"))).unwrap();
+    let run = |length: u8| {
+        let plan = format!(
+            r#"
+            plan = {{ name = "short", version = 1, release-model = "controlled" }}
+            [[rule]]
+            match = {{ column = "patient_id" }}
+            action.pseudonymize = {{ alphabet = "digits", length = {length} }}"#
+        );
+        let (plan, never) = (Plan::from_toml(&plan).unwrap(), AtomicBool::new(false));
+        let study = runs::study(&plan, "s");
+        runs::try_outcome(&[], &plan, &study, [1; 32], &inputs, &out, &runs::job(&never))
+    };
+
+    let error = run(8).err().unwrap().to_string();
+    assert!(
+        error.contains("`patient_id`: different identifiers got the same pseudonym"),
+        "{error}"
+    );
+    assert!(!out.exists());
+    assert!(run(16).is_ok());
 }
