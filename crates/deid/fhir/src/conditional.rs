@@ -36,7 +36,7 @@ enum Target {
 
 impl ConditionalReferences {
     /// The highest number of different searches that are resolved.
-    pub const LIMIT: usize = 1_000_000;
+    const LIMIT: usize = 1_000_000;
 
     /// No searches yet. The targets are recorded in the extract's journal, or replayed from it.
     pub fn journaled(extract: Option<Arc<Extract>>) -> Self {
@@ -44,6 +44,9 @@ impl ConditionalReferences {
     }
 
     /// Collects the searches in a file.
+    ///
+    /// # Errors
+    /// There are too many. A search that is not resolved would lose its target in the release.
     pub fn collect(
         &mut self,
         input: impl Read,
@@ -62,7 +65,11 @@ impl ConditionalReferences {
                     self.insert(ty, token);
                 }
             }
-        })
+        })?;
+        if self.is_over_limit {
+            return Err(FhirFileError::TooManyReferences { limit: Self::LIMIT });
+        }
+        Ok(())
     }
 
     /// Looks for the targets of the collected searches in a file.
@@ -104,10 +111,6 @@ impl ConditionalReferences {
 
     pub fn is_empty(&self) -> bool {
         self.count == 0
-    }
-
-    pub fn is_over_limit(&self) -> bool {
-        self.is_over_limit
     }
 
     /// The number of different searches that match no resource, or several.
@@ -173,4 +176,36 @@ fn parse(reference: &str) -> Option<(&str, String)> {
     let ty = path.rsplit('/').next()?;
     crate::Model::r4().find_resource(ty)?;
     (!token.contains('&')).then(|| (ty, decoded(token)))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::num::NonZeroUsize;
+    use std::sync::atomic::AtomicBool;
+
+    use medveil_deid_core::csv::dialect::Hints;
+
+    use super::*;
+
+    #[test]
+    fn a_search_beyond_the_limit_is_an_error() {
+        let job = Job {
+            threads: NonZeroUsize::MIN,
+            memory: 0,
+            max_record: 1 << 10,
+            hints: Hints::default(),
+            cancelled: &AtomicBool::new(false),
+            progress: &|_| (),
+        };
+        let count = ConditionalReferences::LIMIT - 1;
+        let mut references = ConditionalReferences { count, ..ConditionalReferences::default() };
+        let mut collect = |number: u8| {
+            let line = format!("{{\"reference\":\"Patient?identifier={number}\"}}\n");
+            references.collect(line.as_bytes(), true, &job)
+        };
+
+        assert!(collect(1).is_ok());
+        assert!(collect(1).is_ok(), "a repeated search takes no room");
+        assert!(matches!(collect(2), Err(FhirFileError::TooManyReferences { .. })));
+    }
 }

@@ -67,6 +67,19 @@ pub enum FhirFileError {
         /// The limit in bytes.
         limit: usize,
     },
+    /// The files have more different conditional references than can be resolved.
+    #[error(
+        "the FHIR files refer to more than {limit} different identifiers; split the export by \
+         patient, and release the parts with the same key and study"
+    )]
+    #[coded(
+        "input.too_large",
+        "FHIR 文件引用的标识符超过 {limit} 个；请按患者拆分导出数据，并用相同的密钥和研究分批发布"
+    )]
+    TooManyReferences {
+        /// The number that is resolved.
+        limit: usize,
+    },
     /// A record that cannot be processed.
     #[error("line {line}, {error}")]
     #[coded(error, "第 {line} 行，{error}")]

@@ -420,30 +420,13 @@ fn in_source(source: &Source, error: FhirFileError) -> DatasetError {
 }
 
 fn unresolved(references: &ConditionalReferences) -> Option<Warning> {
-    let (count, limit) = (references.unresolved(), ConditionalReferences::LIMIT);
-    let words = if references.is_over_limit() {
-        Words {
-            en: format!(
-                "the FHIR files refer to more than {limit} different identifiers; references to \
-                 the rest may not resolve in the release: split the export by patient"
-            ),
-            zh: format!(
-                "FHIR 文件引用的标识符超过 {limit} 个，其余引用在发布数据中可能无法解析；\
-                 请按患者拆分导出数据"
-            ),
-        }
-    } else if count > 0 {
-        Words {
-            en: format!(
-                "identifiers in FHIR references that match no resource of the input, or several: \
-                 {count}; these references remain searches"
-            ),
-            zh: format!(
-                "FHIR 引用中有 {count} 个标识符在输入中没有唯一对应的资源，这些引用仍为检索式"
-            ),
-        }
-    } else {
-        return None;
+    let count = references.unresolved();
+    let words = Words {
+        en: format!(
+            "identifiers in FHIR references that match no resource of the input, or several: \
+             {count}; these references remain searches"
+        ),
+        zh: format!("FHIR 引用中有 {count} 个标识符在输入中没有唯一对应的资源，这些引用仍为检索式"),
     };
-    Some(Warning { code: "references-unresolved", words })
+    (count > 0).then_some(Warning { code: "references-unresolved", words })
 }

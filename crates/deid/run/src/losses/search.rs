@@ -317,7 +317,10 @@ fn malformed(error: &DatasetError) -> Option<(&str, &dyn Coded)> {
             Some((file, error))
         }
         DatasetError::Fhir { file, error } => match error {
-            FhirFileError::Read(_) | FhirFileError::Write(_) | FhirFileError::Interrupted => None,
+            FhirFileError::Read(_)
+            | FhirFileError::Write(_)
+            | FhirFileError::Interrupted
+            | FhirFileError::TooManyReferences { .. } => None,
             FhirFileError::Record { error, .. }
                 if !matches!(error.reason, RecordFault::Malformed(_)) =>
             {
