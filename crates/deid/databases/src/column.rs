@@ -33,6 +33,8 @@ pub(crate) enum Form {
     /// The same, fetched in 64 bits. MariaDB's driver writes behind the end of a buffer of 32.
     Float32Wide,
     Float64,
+    /// The same for Oracle's unsized `NUMBER`, which may have more digits than a float keeps.
+    Number,
     Decimal {
         precision: u8,
         scale: i8,
@@ -111,6 +113,7 @@ impl Form {
             (Form::Float32, Dialect::MySql) => Form::Float32Wide,
             // psqlODBC gives `infinity` as today. As text it is `0000-00-00`, which is no date.
             (Form::Date, Dialect::Postgres) => Form::Declared(Declared::Date),
+            (Form::Float64, Dialect::Oracle) => Form::Number,
             (_, Dialect::Sqlite) => Declared::of(self).map_or(self, Form::Declared),
             _ => self,
         }
@@ -128,7 +131,7 @@ impl Form {
             Form::Int32 => BufferDesc::I32 { nullable },
             Form::Int64 => BufferDesc::I64 { nullable },
             Form::Float32 => BufferDesc::F32 { nullable },
-            Form::Float32Wide | Form::Float64 => BufferDesc::F64 { nullable },
+            Form::Float32Wide | Form::Float64 | Form::Number => BufferDesc::F64 { nullable },
             Form::Date => BufferDesc::Date { nullable },
             Form::Timestamp => BufferDesc::Timestamp { nullable },
             Form::Boolean => BufferDesc::Bit { nullable },
@@ -163,7 +166,7 @@ impl Form {
             Form::Int32 => DataType::Int32,
             Form::Int64 => DataType::Int64,
             Form::Float32 | Form::Float32Wide => DataType::Float32,
-            Form::Float64 => DataType::Float64,
+            Form::Float64 | Form::Number => DataType::Float64,
             Form::Decimal { precision, scale } => DataType::Decimal128(precision, scale),
             Form::Date => DataType::Date32,
             Form::Timestamp => DataType::Timestamp(TimeUnit::Microsecond, None),
@@ -206,6 +209,7 @@ impl Form {
             Form::Float32 => fixed!(Float32Builder, f32, |value: &f32| Some(*value)),
             Form::Float32Wide => fixed!(Float32Builder, f64, |value: &f64| Some(*value as f32)),
             Form::Float64 => fixed!(Float64Builder, f64, |value: &f64| Some(*value)),
+            Form::Number => fixed!(Float64Builder, f64, |value: &f64| unrounded(*value)),
             Form::Boolean => fixed!(BooleanBuilder, Bit, |value: &Bit| Some(value.0 != 0)),
             Form::BooleanByte => {
                 let values = values.as_binary().expect("it was bound so");
@@ -342,6 +346,11 @@ fn decode<'a>(units: &[u16], bytes: &'a mut Vec<u8>) -> Option<&'a str> {
     std::str::from_utf8(bytes).ok()
 }
 
+/// A number of at most 15 whole digits. Longer ones, such as ids, may have been rounded.
+fn unrounded(number: f64) -> Option<f64> {
+    (number.abs() < 1e15).then_some(number)
+}
+
 /// A bit of MySQL: a byte from a column, a digit from an expression.
 fn boolean(bytes: &[u8]) -> Option<bool> {
     match bytes {
@@ -407,6 +416,13 @@ mod tests {
         for text in ["1.234", "1000", "NaN", "", "1e3", "1.2.3"] {
             assert_eq!(of(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn a_long_number_of_oracle_does_not_fit_a_float() {
+        assert_eq!(Form::Float64.in_dialect(Dialect::Oracle), Form::Number);
+        assert!(unrounded(999_999_999_999_999.0).is_some());
+        assert!(unrounded(1e15).is_none() && unrounded(-1e17).is_none());
     }
 
     #[test]
