@@ -386,14 +386,16 @@ fn a_demo_does_not_touch_what_is_there() {
 }
 
 #[test]
-fn founding_on_several_machines_warns_of_the_passkey_domain_and_of_generated_keys() {
+fn founding_on_several_machines_needs_the_passkey_domain_and_warns_of_generated_keys() {
     let home = Home::new();
     let list = "chain = \"far\"\nparameters.min-validators = 1\n[[member]]\nname = \"A\"\n\
                 organisation = \"hospital-1\"\nrole = \"hospital\"\naddress = \"192.0.2.1:7001\"\n";
     let found = ["network", "new", "--members", "members.toml", "--out", "network"];
     home.write("members.toml", list);
-    assert!(home.ok(&found).stderr.contains("no `[relying-party]`"));
-    std::fs::remove_dir_all(home.path("network")).unwrap();
+    let said = home.run(&found);
+    assert_eq!(said.code, Some(2));
+    assert!(said.stderr.contains("need `[relying-party]`"), "{}", said.stderr);
+    assert!(!Path::new(&home.path("network")).exists());
     let domain = "[relying-party]\nid = \"example.cn\"\norigins = [\"https://example.cn\"]\n";
     home.write("members.toml", [list, domain].concat());
     let warnings = home.ok(&found).stderr;

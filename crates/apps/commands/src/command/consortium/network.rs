@@ -84,7 +84,8 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
     let members = Members::parse(&text).map_err(|refusal| refused(&refusal, console))?;
     let cards = members.cards(args.members.parent().unwrap_or(Path::new("")));
     let cards = cards.map_err(|refusal| refused(&refusal, console))?;
-    if members.relying_party.is_none() && cards.iter().any(Card::is_remote) {
+    let is_spread = cards.iter().any(Card::is_remote) || !members.is_on_one_machine();
+    if is_spread && members.relying_party.is_none() {
         return Err(Failure::unusable(console.text(
             "members on several machines need `[relying-party]` in the list: the domain (`id`) \
              and URLs (`origins`) of the patients' My data pages. Passkeys work nowhere else, \
@@ -112,16 +113,6 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
     }
     if !members.is_on_one_machine() {
         warn_of_generated_keys(&members, console);
-        if members.relying_party.is_none() {
-            console.note(console.text(
-                "warning: the list has no `[relying-party]`, so patients' passkeys will work only \
-                 on localhost. The genesis never changes: to offer My data pages, add their domain \
-                 (`id`) and URLs (`origins`), and run this again.",
-                "警告：名单中没有 `[relying-party]`，患者的通行密钥将只能在 localhost 上使用。\
-                 创世文件无法更改：如需提供“我的数据”页面，请填写其域名（`id`）\
-                 和网址（`origins`），然后重新生成。",
-            ));
-        }
     }
     if args.json {
         return console.json(&json!({
