@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeSet,
     io::Write as _,
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::{Arc, Mutex, atomic::Ordering},
 };
 
@@ -17,7 +17,7 @@ use axum::{
 use maud::{Markup, html};
 use medveil_errors::message;
 use medveil_platform::paths;
-use medveil_scratch::Storage;
+use medveil_scratch::{SealedNames, Storage};
 use medveil_web::Look;
 
 use super::{
@@ -211,7 +211,7 @@ fn next_step(draft: &Draft) -> &'static str {
     }
 }
 
-/// Copies files into a private folder, and encrypts them while they arrive.
+/// Copies files into a private folder, and encrypts them and their names while they arrive.
 async fn receive(visitor: Visitor, mut form: Multipart) -> Result<Redirect, FailurePage> {
     let taken = take(&mut form).await;
     // A browser shows an answer only when it has sent everything.
@@ -239,12 +239,13 @@ fn keep(work: &Work) -> Result<(), Failed> {
 async fn take(form: &mut Multipart) -> Result<Upload, Failed> {
     let (folder, mut is_kept) = (Folder::new()?, false);
     let (mut names, mut taken, mut bytes) = (Vec::new(), BTreeSet::new(), 0);
+    let mut hidden = SealedNames::new(&folder.inputs())?;
     while let Some(mut field) = form.next_field().await.map_err(Failed::new)? {
         is_kept |= field.name() == Some(KEEP);
         let Some(name) = field.file_name().filter(|name| !name.is_empty()) else { continue };
         let name = free_name(&relative_path(name), &taken);
         taken.insert(name.to_lowercase());
-        let written = write(&mut field, &paths::join(&folder.inputs(), &name), &mut bytes).await;
+        let written = write(&mut field, &mut hidden, &name, &mut bytes).await;
         if let Err(failed) = written {
             while let Ok(Some(_)) = field.chunk().await {}
             return Err(failed);
@@ -254,12 +255,17 @@ async fn take(form: &mut Multipart) -> Result<Upload, Failed> {
     if names.is_empty() {
         return Err(Failed::empty());
     }
+    library::spawn(move |_| Ok(hidden.finish(&Storage::Temporary)?)).await?;
     Ok(Upload { folder, paths: names, bytes, is_kept })
 }
 
-async fn write(field: &mut Field<'_>, path: &Path, bytes: &mut u64) -> Result<(), Failed> {
-    tokio::fs::create_dir_all(path.parent().unwrap_or(path)).await?;
-    let file = tokio::fs::File::create_new(path).await?.into_std().await;
+async fn write(
+    field: &mut Field<'_>,
+    hidden: &mut SealedNames,
+    name: &str,
+    bytes: &mut u64,
+) -> Result<(), Failed> {
+    let file = tokio::fs::File::create_new(hidden.place(name)?).await?.into_std().await;
     let mut file = Storage::Temporary.begin(file)?;
     while let Some(chunk) = field.chunk().await.map_err(Failed::new)? {
         *bytes += chunk.len() as u64;
@@ -397,6 +403,30 @@ mod tests {
         assert_eq!(relative_path("C:\\data\\门诊 2024.csv"), "门诊 2024.csv");
         assert_eq!(relative_path("--out"), "out");
         assert_eq!(relative_path(".."), "table");
+    }
+
+    #[tokio::test]
+    async fn an_upload_is_listed_by_its_names_which_are_nowhere_on_the_disk() {
+        use axum::extract::FromRequest as _;
+
+        let body = "--x\r\nContent-Disposition: form-data; name=\"file\"; \
+                    filename=\"notes/Ada Brook.txt\"\r\n\r\nShe has a cough.\r\n--x--\r\n";
+        let request = axum::http::Request::builder()
+            .header("content-type", "multipart/form-data; boundary=x")
+            .body(axum::body::Body::from(body))
+            .unwrap();
+        let mut form = Multipart::from_request(request, &()).await.unwrap();
+        let Ok(upload) = take(&mut form).await else { panic!("the upload is refused") };
+
+        let inputs = upload.folder.inputs();
+        for file in files_under(&inputs) {
+            let content = String::from_utf8_lossy(&std::fs::read(&file).unwrap()).into_owned();
+            assert!(!content.contains("Brook") && !file.to_string_lossy().contains("Brook"));
+        }
+        let found = medveil_run::Discovery::plain(&[inputs.join("notes")]).unwrap();
+        let sources = found.report_skipped();
+        assert_eq!(sources[0].path, inputs.join("notes").join("Ada Brook.txt"));
+        assert_eq!(medveil_scratch::read(&sources[0].path).unwrap(), b"She has a cough.");
     }
 
     #[test]

@@ -331,8 +331,11 @@ impl Folder {
 
     /// The inputs of a run on these uploaded files and folders.
     pub(super) fn uploaded(&self, names: &[String]) -> Vec<PathBuf> {
+        let is_folder =
+            |name: &String| medveil_scratch::stored_path(&self.inputs().join(name)).is_dir();
+
         // Several folders may have files of the same name, so their parent is the input.
-        if names.len() > 1 && names.iter().any(|name| self.inputs().join(name).is_dir()) {
+        if names.len() > 1 && names.iter().any(is_folder) {
             return vec![self.inputs()];
         }
         names.iter().map(PathBuf::from).collect()

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 
+use crate::names::stored_path;
 use crate::spool::{PAGE, Spooled};
 
 /// An open input.
@@ -29,9 +30,9 @@ impl Content {
         Ok(Spooled::behind(&file)?.map_or(Content(Reader::File(file)), Content::from))
     }
 
-    /// The same for the file at a path.
+    /// The same for the file at a path, whose names may be [hidden](crate::SealedNames).
     pub fn open(path: impl AsRef<Path>) -> io::Result<Content> {
-        Content::new(File::open(path)?)
+        Content::new(File::open(stored_path(path.as_ref()))?)
     }
 
     /// The number of all its bytes.

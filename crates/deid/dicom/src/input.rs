@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::merkle::{Hash, LEAF};
 use medveil_deid_core::study::Prf;
-use medveil_scratch::Content;
+use medveil_scratch::{Content, stored_path};
 
 use crate::fault::{Fault, FilesError};
 use crate::files::Image;
@@ -24,7 +24,7 @@ impl Image {
     pub(crate) fn load<'a>(&self, buffer: Vec<u8>, job: &Job<'a>) -> Result<Input<'a>, FilesError> {
         let is_large = |size: usize| size > (job.memory / 4).min(32 << 20);
         let detach = || {
-            let found = File::open(&self.path)
+            let found = File::open(stored_path(&self.path))
                 .and_then(|file| Detached::open(file, self.length(), job.memory, job.cancelled))
                 .map_err(|error| self.unreadable(error))?;
             Ok::<_, FilesError>(

@@ -11,7 +11,7 @@ use std::{
 };
 
 use medveil_platform::private::{self, StagedFile};
-use medveil_scratch::{SealKey, Storage};
+use medveil_scratch::{SealKey, SealedNames, Storage};
 use zeroize::Zeroizing;
 
 use crate::files::files_under;
@@ -43,11 +43,12 @@ impl KeptUpload {
         // Medveil 0.4 kept the files readable.
         let plain = self.folder.join("files");
         if plain.is_dir() {
+            let mut hidden = SealedNames::new(inputs)?;
             for file in files_under(&plain) {
-                let target = inputs.join(file.strip_prefix(&plain).map_err(io::Error::other)?);
-                target.parent().map(fs::create_dir_all).transpose()?;
-                Storage::Temporary.copy(&file, &target)?;
+                let name = file.strip_prefix(&plain).map_err(io::Error::other)?;
+                Storage::Temporary.copy(&file, &hidden.place(name)?)?;
             }
+            hidden.finish(&Storage::Temporary)?;
             return self.store(inputs);
         }
 
@@ -114,7 +115,7 @@ mod tests {
         for file in files_under(home.path()) {
             assert!(!String::from_utf8_lossy(&fs::read(file).unwrap()).contains("Brook"));
         }
-        let names = format!("{:?}", files_under(&kept.folder));
+        let names = format!("{:?}", files_under(home.path()));
         assert!(names.contains(NAMES) && !names.contains("a.csv"), "{names}");
     }
 }

@@ -14,6 +14,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Notes, PathPart, Plan};
 use medveil_deid_core::study::Study;
 use medveil_errors::{Coded, message};
+use medveil_scratch::stored_path;
 
 use super::Format;
 use crate::error::DatasetError;
@@ -45,7 +46,7 @@ pub(crate) fn rename(
     for source in sources.files.iter_mut().filter(|source| source.format == Format::Text) {
         let patient = patient(notes, source);
         // The folder that was given as the input is that of all patients, and a pipe has no name.
-        let is_told = (source.in_folder || source.path.is_file())
+        let is_told = (source.in_folder || stored_path(&source.path).is_file())
             && (notes.patient == PathPart::FileName || source.name.contains('/'));
         if patient.is_empty() || !is_told {
             return Err(fault(

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_errors::Coded;
-use medveil_scratch::{SpillStore, Spool};
+use medveil_scratch::{SpillStore, Spool, stored_path};
 use zip::{CompressionMethod, ZipArchive};
 
 use super::code_page::{self, MisreadNames};
@@ -73,7 +73,7 @@ pub(super) struct UnpackBudget(u64);
 impl UnpackBudget {
     /// The budget of an archive. That of a folder is unlimited.
     pub(super) fn of_root(path: &Path) -> UnpackBudget {
-        let archive = path.metadata().ok().filter(std::fs::Metadata::is_file);
+        let archive = stored_path(path).metadata().ok().filter(std::fs::Metadata::is_file);
         archive.map_or(UnpackBudget(u64::MAX), |metadata| UnpackBudget::for_size(metadata.len()))
     }
 

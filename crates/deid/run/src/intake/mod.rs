@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_dicom::exchange::INCOMPLETE_FOLDER;
 use medveil_platform::paths;
-use medveil_scratch::Content;
+use medveil_scratch::{Content, NameList, stored_path};
 use medveil_table::ParquetTable;
 use medveil_words::Words;
 
@@ -94,7 +94,7 @@ pub(super) fn list_leniently(inputs: &[PathBuf], layouts: Layouts) -> Sources {
         let (scope, rules) = (Scope::ByContent, &declared::rules(input));
         let added =
             Intake { scope, as_stored: false, rules, sources: &mut sources }.add_input(input);
-        if let Some(error) = added.err().filter(|_| input.is_file()) {
+        if let Some(error) = added.err().filter(|_| stored_path(input).is_file()) {
             let name = readable(input.file_name().unwrap_or_default());
             sources.unreadable.push(UnreadableFile { name, size: 0, error });
         }
@@ -165,7 +165,8 @@ impl Intake<'_> {
         }
         let input = &*paths::literal(input);
         crate::copies::unlock(input);
-        let metadata = match fs::metadata(input) {
+        let stored = &*stored_path(input);
+        let metadata = match fs::metadata(stored) {
             Err(error) if unpacks && input.parent().is_some_and(Path::is_file) => {
                 return self.add_sheet(input, error);
             }
@@ -179,7 +180,8 @@ impl Intake<'_> {
         let entry = if metadata.is_file() { entry.with_head()? } else { entry };
         if metadata.is_dir() {
             let mut entries = Vec::new();
-            self.walk(input, "", &mut entries)?;
+            let names = NameList::above(input).map_err(fail)?;
+            self.walk((input, stored), &names, "", &mut entries)?;
             self.add_all(input, entries)?;
         } else if self.scope >= Scope::ByName && archive::is_archive(&entry) {
             self.add_archive(&entry, "")?;
@@ -220,29 +222,40 @@ impl Intake<'_> {
         )
     }
 
+    /// Lists `folder`, which lies at `place` if its name is hidden. Entries get readable paths.
     fn walk(
         &mut self,
-        folder: &Path,
+        (folder, place): (&Path, &Path),
+        names: &NameList,
         prefix: &str,
         entries: &mut Vec<InputFile>,
     ) -> Result<(), SourceError> {
-        for found in fs::read_dir(folder).map_err(|error| read_error(folder, error))? {
-            let found = found.map_err(|error| read_error(folder, error))?;
-            if found.file_name() == crate::own_files::LIST {
+        let fail = |error| read_error(folder, error);
+        let own_names = NameList::of_folder(place).map_err(fail)?;
+        let names = own_names.as_ref().unwrap_or(names);
+        for found in fs::read_dir(place).map_err(fail)? {
+            let listed = found.map_err(fail)?.file_name();
+            let file = names.readable(&listed);
+            if file == crate::own_files::LIST || file == NameList::FILE {
                 continue;
             }
-            let name = format!("{prefix}{}", readable(&found.file_name()));
-            let path = paths::join(folder, found.file_name());
-            match fs::metadata(&path) {
+            let name = format!("{prefix}{}", readable(file));
+            let (path, stored) = (paths::join(folder, file), paths::join(place, &listed));
+            match fs::metadata(&stored) {
                 Ok(_) if crate::secret_files::is_folder_of_records(&path) => {}
-                Ok(_) if found.file_name() == INCOMPLETE_FOLDER => {
-                    if path.read_dir().is_ok_and(|mut held| held.next().is_some()) {
-                        self.sources.gaps.push(Loss::of_transfer(name.clone(), &path));
+                Ok(_) if file == INCOMPLETE_FOLDER => {
+                    if stored.read_dir().is_ok_and(|mut held| held.next().is_some()) {
+                        self.sources.gaps.push(Loss::of_transfer(name.clone(), &stored));
                         self.sources.skip(&path, name);
                     }
                 }
                 Ok(metadata) if metadata.is_dir() => {
-                    self.walk(&path, &format!("{name}/"), entries)?;
+                    self.walk(
+                        (path.as_path(), stored.as_path()),
+                        names,
+                        &format!("{name}/"),
+                        entries,
+                    )?;
                 }
                 // Opening a named pipe or a device could block forever.
                 Ok(metadata) if !metadata.is_file() => self.sources.skip(&path, name),
@@ -356,7 +369,7 @@ impl Intake<'_> {
             return Err(SourceError::Compressed { path: entry.path.display().to_string() });
         }
         let stem = sheets::stem(&entry.name);
-        if stem != entry.name && entry.path.with_extension("").is_dir() {
+        if stem != entry.name && stored_path(&entry.path.with_extension("")).is_dir() {
             let en = "not released: the folder of the same name is read instead";
             let zh = "未发布：已读取与其同名的文件夹";
             self.sources.explain(&entry.name, Words { en: en.into(), zh: zh.into() });

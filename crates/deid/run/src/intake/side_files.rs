@@ -4,6 +4,7 @@ use std::path::Path;
 
 use medveil_dicom::exchange::INCOMPLETE_FOLDER;
 use medveil_documents::{Container, json_lines};
+use medveil_scratch::stored_path;
 use serde_json::Value;
 
 use super::entry::{HEAD, InputFile};
@@ -35,7 +36,7 @@ pub(crate) fn is_housekeeping(path: &Path, name: &str) -> bool {
         "receipt.json" | "schema.toml" | "delivery.toml" => true,
         "common-model.toml" | "coverage.toml" => true,
         "report.html" | "report.json" | crate::dictionary::BANDS => {
-            path.with_file_name("receipt.json").exists()
+            stored_path(&path.with_file_name("receipt.json")).exists()
         }
         _ => by_name(name),
     }
@@ -82,7 +83,7 @@ fn has_notes(entry: &InputFile) -> bool {
     let (name, head) = (bare(&entry.name), entry.unpacked_head().unwrap_or_default());
     let is_report = name.ends_with(".steward.html")
         || entry.path.ends_with("report.html")
-            && entry.path.with_file_name("receipt.json").exists();
+            && stored_path(&entry.path.with_file_name("receipt.json")).exists();
     !is_report
         && !head.is_empty()
         && !entry.ends_in(&["bak", "old", "orig", "tmp"])

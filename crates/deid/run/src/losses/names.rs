@@ -12,6 +12,7 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_errors::{Message, phrase};
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{Column, Schema, Table, ValueType};
+use medveil_scratch::stored_path;
 use memchr::memmem;
 
 use super::Loss;
@@ -103,7 +104,7 @@ pub(crate) fn require_names(
     }
 
     // An export that lacks its table of patients has lost it just the same.
-    let is_export = request.inputs.iter().any(|input| input.is_dir());
+    let is_export = request.inputs.iter().any(|input| stored_path(input).is_dir());
     if let Some(text) = dependent.filter(|_| is_export && reasons.is_empty()) {
         let confirmed = dictionary.tables().iter().filter(|table| table.confirmed_by.is_some());
         let mut missing = confirmed.filter(|table| lists_patients(table));

@@ -33,8 +33,10 @@ impl StudyRecord {
         self.adopted = last_release::find(&self.record, request, stage.destination(), job)?;
 
         // A cluster has already written its parts in their place.
-        let is_kept =
-            |input: &PathBuf| input.is_file() || input.is_dir() || spool::given(input).is_some();
+        let is_kept = |input: &PathBuf| {
+            let stored = medveil_scratch::stored_path(input);
+            stored.is_file() || stored.is_dir() || spool::given(input).is_some()
+        };
         let can_repeat = sources.files.iter().all(|source| source.spread().is_none())
             && request.inputs.iter().all(is_kept);
         let mut outcome = self.deliver(request, (sources, can_repeat), stage.path(), job)?;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_errors::Coded;
+use medveil_scratch::stored_path;
 
 use super::names::{PartNumbering, PartPath};
 use super::{PartFolder, label};
@@ -61,7 +62,7 @@ pub(super) fn check(table: &PartFolder) -> Result<Option<u32>, IncompleteTable> 
 }
 
 fn check_lists(table: &PartFolder) -> Result<(), IncompleteTable> {
-    if table.path.join("_temporary").is_dir() {
+    if stored_path(&table.path.join("_temporary")).is_dir() {
         return Err(IncompleteTable::Unfinished);
     }
     let present: BTreeSet<&str> = table.parts.iter().map(|part| part.name.as_str()).collect();
