@@ -188,6 +188,11 @@ const ADVICE: &[(&str, &str, &str)] = &[
         "请在“读取选项”中说明该表有无列名，或列名上方有几行。",
     ),
     (
+        "table.delimiter",
+        "Under \"Reading options\", state the delimiter of the table.",
+        "请在“读取选项”中指定该表的分隔符。",
+    ),
+    (
         "workbook.layout",
         "A sheet seems to hold two tables. Under \"Reading options\", state the range of the one \
          to read.",

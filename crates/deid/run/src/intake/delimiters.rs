@@ -1,14 +1,16 @@
 //! Tables with an unusual delimiter, which would pass for notes or for a single column.
 
-use medveil_report::Warning;
-use medveil_words::words;
+use medveil_errors::message;
 
 use super::{head, quote_as_recorded};
+use crate::error::DatasetError;
 use crate::formats::{Format, texts};
 use crate::source::{Source, SourceError, Sources, read_error};
 
 /// Delimiters that exports use, and that are never detected.
 const UNUSUAL: &[u8] = b"$^~!#";
+/// The number of delimiters from which they are no longer the punctuation of a short note.
+const LEAST_DELIMITERS: usize = 4;
 
 /// Reads each plain text whose lines have the `stated` delimiter as a table, and marks the files
 /// that seem to need another one.
@@ -31,23 +33,28 @@ pub(crate) fn follow_delimiter(
                 quote_as_recorded(source, delimiter)
                     .map_err(|error| read_error(&source.path, error))?;
             }
-        } else if let Some(delimiter) = UNUSUAL.iter().copied().find(separates).map(char::from)
+        } else if let Some(delimiter) = UNUSUAL.iter().copied().find(separates)
+            && start.iter().filter(|byte| **byte == delimiter).nth(LEAST_DELIMITERS - 1).is_some()
             && !texts::is_delimited(&start)
+            && !(source.format == Format::Text && source.is_declared)
         {
-            source.ignored_delimiter = Some(delimiter);
+            source.ignored_delimiter = Some(char::from(delimiter));
         }
     }
     Ok(())
 }
 
-/// Names a table that was read as text.
-pub(crate) fn misread_table(source: &Source) -> Option<Warning> {
-    let delimiter = source.ignored_delimiter?;
-    let words = words!(
-        "looks like a table, but was read as text, so it is emptied or only cleaned; read \
-         it with --delimiter '{delimiter}'",
-        "疑似表格，但被当作文本读取，因此会被清空或仅作文本清理；\
-         请用 --delimiter '{delimiter}' 读取"
+/// Refuses a table that would be read as text, and so be emptied or only cleaned.
+pub(crate) fn check_delimiter(source: &Source) -> Result<(), DatasetError> {
+    let Some(delimiter) = source.ignored_delimiter else { return Ok(()) };
+    let reason = message!(
+        "table.delimiter",
+        "looks like a table, but would be read as text; read it with --delimiter '{delimiter}' or \
+         `medveil review --layout 'TABLE.delimiter={delimiter}'`, or as a note with --format \
+         'FILE=text'",
+        "疑似表格，但会被当作文本读取；请用 --delimiter '{delimiter}' 或 \
+         `medveil review --layout '表名.delimiter={delimiter}'` 读取；\
+         若确为文本，请加 --format '文件=text'"
     );
-    Some(Warning { code: "content-lost", words })
+    Err(DatasetError::Unusable { file: source.path.display().to_string(), reason })
 }

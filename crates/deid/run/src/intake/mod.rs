@@ -35,7 +35,7 @@ use crate::source::{SourceError, Sources, UnreadableFile, holds_data, is_data, r
 use crate::spool;
 use crate::spool::SpoolFile;
 pub(super) use code_page::MisreadNames;
-pub(super) use delimiters::{follow_delimiter, misread_table};
+pub(super) use delimiters::{check_delimiter, follow_delimiter};
 pub(super) use headers::correct_reading;
 pub(super) use side_files::is_housekeeping;
 pub(super) use unsupported::{GENOMES, HEADLESS_IMAGE};

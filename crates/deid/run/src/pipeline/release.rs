@@ -91,6 +91,7 @@ impl<'a> Release<'a> {
         folder: &'a Path,
     ) -> Result<Self, DatasetError> {
         let schema = recoding.bound.schema;
+        schema.sources.files.iter().try_for_each(intake::check_delimiter)?;
         let (request, model) = (&schema.request(), schema.extract.schema());
         let mut review = FileReviewer::new(request.plan, request.study, &schema.extract);
         let mut dictionary =
@@ -103,7 +104,6 @@ impl<'a> Release<'a> {
         let mut writer = ReleaseWriter::new(recoding, least_class, folder);
         for at in writer.recoding.bound.tables.order() {
             let (mut report, mut receipt) = writer.write(at)?;
-            report.warnings.extend(intake::misread_table(&schema.sources.files[at]));
             review.add_warnings(&receipt, &mut report);
             if let Some(table) = model.table(&receipt.path) {
                 let linker = writer.recoding.bound.tables.shared.linker();

@@ -71,12 +71,13 @@ fn short_unknown_texts_are_questioned_although_they_are_cleaned() {
 }
 
 #[test]
-fn a_table_in_a_text_file_is_named_until_its_delimiter_is_stated() {
+fn a_table_in_a_text_file_stops_the_run_until_its_delimiter_is_stated() {
     let extract = Extract::new();
     let rows: String = (0..20).map(|n| format!("P{}^not recovered\n", 70_001 + n)).collect();
     fs::write(extract.path("in/t.txt"), format!("patient_id^outcome\n{rows}")).unwrap();
-    let lost = warnings(&extract.run(SAFE_HARBOR).unwrap(), "content-lost");
-    assert!(lost.contains("--delimiter '^'"), "{lost}");
+    let error = extract.run(SAFE_HARBOR).err().unwrap().to_string();
+    assert!(error.contains("--delimiter '^'"), "{error}");
+    assert!(!extract.path("out").exists());
 
     let (run, inputs) = (extract.set_up(SAFE_HARBOR), [extract.path("in")]);
     let (request, never) = (run.request(&inputs, Language::En).unwrap(), AtomicBool::new(false));
@@ -104,4 +105,11 @@ fn the_crosswalk_lists_patients_whose_key_has_its_own_space() {
     let request = run.request(&inputs, Language::En).unwrap();
     dataset::deidentify(&request, &extract.path("out"), true, &job(&never)).unwrap();
     assert_eq!(extract.cells(".", "walk.pseudonym"), extract.cells("out", "t.id"));
+}
+
+#[test]
+fn the_punctuation_of_a_short_note_stops_no_run() {
+    let extract = Extract::new();
+    fs::write(extract.path("in/note.txt"), "Hello! Refill needed\nThanks! See you\n").unwrap();
+    assert!(extract.run(SAFE_HARBOR).is_ok());
 }
