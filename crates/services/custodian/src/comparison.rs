@@ -6,7 +6,7 @@ use std::path::Path;
 
 use medveil_dicom::Image;
 use medveil_run::Source;
-use medveil_scratch::Content;
+use medveil_scratch::{Content, stored_path};
 
 use crate::error::JobError;
 use crate::source::live;
@@ -24,7 +24,8 @@ pub(crate) enum Change {
 
 /// Whether two files exist and have the same content.
 pub(crate) fn same_bytes(one: &Path, other: &Path) -> bool {
-    let size = |path: &Path| path.is_file().then(|| Content::open(path).ok()?.size().ok())?;
+    let size =
+        |path: &Path| stored_path(path).is_file().then(|| Content::open(path).ok()?.size().ok())?;
     size(one).is_some_and(|found| size(other) == Some(found))
         && matches!(begins_with(one, other), Ok(Some(_)))
 }

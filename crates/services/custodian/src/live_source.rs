@@ -12,7 +12,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use medveil_errors::Message;
 use medveil_ledger::{Digest, Slug};
 use medveil_run::{Source, is_data, is_named_as_image, table_of_part};
-use medveil_scratch::Storage;
+use medveil_scratch::{SealedNames, Storage};
 use medveil_vault::store::{Address, Bucket, Buckets, Found, StoreError};
 use tokio::runtime::Runtime;
 
@@ -292,8 +292,13 @@ impl LiveSources {
         folder: &Path,
     ) -> Result<Vec<Source>, JobError> {
         remove(folder)?;
+        make_private(folder)?;
+        let mut hidden = SealedNames::new(folder).map_err(file_fault(folder))?;
         for object in objects {
-            let path = folder.join(&object.name);
+            let path = match is_named_as_image(Path::new(&object.name)) {
+                true => hidden.place(&object.name).map_err(file_fault(folder))?,
+                false => folder.join(&object.name),
+            };
             make_private(path.parent().unwrap_or(folder))?;
             let mut file = Storage::Temporary.create(&path).map_err(file_fault(&path))?;
             let (runtime, bucket) = self.bucket(label, address, buckets)?;
@@ -301,6 +306,8 @@ impl LiveSources {
             copied.map_err(|error| fault(address, &path, error))?;
             file.finish().map_err(file_fault(&path))?;
         }
+        hidden.finish(&Storage::Temporary).map_err(file_fault(folder))?;
+
         // Each object is whole. They belong together if the listing is still the same.
         let after = self.list_bucket(label, address, buckets)?;
         if let Some(file) = difference(objects, &after) {

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_dicomweb::{Pacs, PacsError};
 use medveil_ledger::Digest;
-use medveil_scratch::Storage;
+use medveil_scratch::{NameList, Storage, stored_path};
 
 use crate::database_source::period;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -36,17 +36,21 @@ pub(crate) fn retrieve(
         let fault = format!("{}: the search finds no study", source.address);
         return Err(Reason::Source { fault }.into());
     }
+    let names = before.map(NameList::of_folder).transpose().map_err(file_fault(folder))?;
+    let names = names.flatten().unwrap_or_default();
     for study in studies {
         let to = folder.join(study.folder());
         make_private(&to)?;
-        let known = before.and_then(|before| std::fs::read_dir(before.join(study.folder())).ok());
+        let known = before.map(|before| before.join(study.folder()));
+        let known = known.and_then(|known| std::fs::read_dir(stored_path(&known)).ok());
         let known: Vec<_> = known.into_iter().flatten().flatten().collect();
         if known.is_empty() || Some(known.len() as u64) != study.images() {
             pacs.retrieve(&study, &to).map_err(fault)?;
             continue;
         }
         for image in known {
-            link(&image.path(), &to.join(image.file_name())).map_err(file_fault(&to))?;
+            let path = to.join(names.readable(&image.file_name()));
+            link(&image.path(), &path).map_err(file_fault(&to))?;
         }
     }
     Ok(())

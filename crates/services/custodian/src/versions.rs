@@ -19,6 +19,7 @@ use medveil_omop::{Binding, Mapping};
 use medveil_run::formats::RecordFault;
 use medveil_run::{Converted, DatasetError, Source, fingerprint};
 
+use medveil_scratch::SealedNames;
 use medveil_table::{Hints, Job};
 
 use crate::classes::corrections::Corrections;
@@ -464,25 +465,32 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         remove(&partial)?;
         make_private(&partial)?;
         let storage = self.storage(settings)?;
-        let take = |from: &Path, name: &str| {
-            let to = partial.join(name);
+        let take = |from: &Path, name: &str, to: &Path| {
             // The folder of the copy is private, and with it all that is below.
             std::fs::create_dir_all(to.parent().unwrap_or(&partial))?;
             if let Some(known) = before.map(|before| before.join(name))
                 && same_bytes(from, &known)
             {
-                return images::link(&known, &to);
+                return images::link(&known, to);
             }
-            storage.copy(from, &to)?.sync_all()
+            storage.copy(from, to)?.sync_all()
         };
         for source in sources.iter().filter(|source| !source.format.is_folder()) {
-            take(&source.path, &source.name).map_err(source_file_fault(source))?;
+            let place = partial.join(&source.name);
+            take(&source.path, &source.name, &place).map_err(source_file_fault(source))?;
         }
+
+        // Images are often named after their patients. The schema has the names of all else.
+        let mut hidden = SealedNames::new(&partial).map_err(file_fault(&partial))?;
         for (record, image) in (0..).zip(sources.iter().flat_map(Source::images)) {
-            take(&image.path, &image.name).map_err(|error| image_fault(record, error))?;
+            let place = hidden.place(&image.name).map_err(file_fault(&partial))?;
+            take(&image.path, &image.name, &place).map_err(|error| image_fault(record, error))?;
         }
+        hidden.finish(&storage).map_err(file_fault(&partial))?;
+
         if let Some(binding) = common_model::binding_beside(sources) {
-            take(&binding, Binding::FILE).map_err(file_fault(&binding))?;
+            take(&binding, Binding::FILE, &partial.join(Binding::FILE))
+                .map_err(file_fault(&binding))?;
         }
         std::fs::rename(&partial, &to).map_err(file_fault(&to))?;
         Ok(self.interrupt.at(Point::Copied)?)

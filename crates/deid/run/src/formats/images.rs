@@ -22,7 +22,7 @@ use medveil_deid_core::study::{Prf, Suite};
 use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms, Withheld};
 use medveil_errors::{Coded, Message};
 use medveil_report::Warning;
-use medveil_scratch::Storage;
+use medveil_scratch::{Storage, stored_path};
 use medveil_table::Written;
 use medveil_words::{Words, words};
 
@@ -417,6 +417,7 @@ fn numbered(folder: &Path, record: u64) -> PathBuf {
 /// Gives a private file a second name, so that it takes no more room. Where the file system cannot,
 /// the file is copied.
 pub fn link(from: &Path, to: &Path) -> io::Result<()> {
+    let from = &*stored_path(from);
     fs::hard_link(from, to).or_else(|error| match error.kind() {
         // A copy onto the other name of a file would empty it.
         io::ErrorKind::AlreadyExists => Err(error),

@@ -20,7 +20,7 @@ use medveil_deid_core::error::Trouble;
 use medveil_deid_core::job::Job;
 use medveil_platform::private::TempFolder;
 use medveil_schema::Schema;
-use medveil_scratch::Storage;
+use medveil_scratch::{Storage, stored_path};
 use medveil_table::ParquetTable;
 
 use super::entry::InputFile;
@@ -164,7 +164,7 @@ impl Converted {
     }
 
     fn link(&self, path: &Path, name: &str) -> io::Result<()> {
-        link(std::path::absolute(path)?.as_path(), self.place(name)?.as_path())
+        link(std::path::absolute(stored_path(path))?.as_path(), self.place(name)?.as_path())
     }
 
     fn place(&self, name: &str) -> io::Result<PathBuf> {

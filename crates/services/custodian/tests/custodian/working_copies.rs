@@ -64,6 +64,24 @@ fn a_search_finds_no_row_while_a_source_is_copied_released_and_audited() {
     });
 }
 
+/// The paths of all that lies below a folder.
+fn paths_below(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.flat_map(|entry| [vec![entry.path()], paths_below(&entry.path())].concat()).collect()
+}
+
+#[test]
+fn a_copy_of_images_does_not_show_their_names() {
+    let world = crate::images::scans(3);
+    world.keeper().turn().unwrap();
+
+    let folder = world.settings().folder;
+    assert!(!format!("{:?}", paths_below(&folder)).contains("Brook"));
+    assert_eq!(readable(&folder, "Brook P0"), [] as [PathBuf; 0]);
+    let image = folder.join(format!("sources/{LABEL}/1/Brook {}/IM2", patient(3)));
+    assert_eq!(medveil_scratch::read(image).unwrap(), crate::images::slice(3, 2, "NO", 64));
+}
+
 #[test]
 fn the_readable_copies_of_an_earlier_program_are_encrypted_at_the_start() {
     let world = World::new(20);
