@@ -118,6 +118,7 @@ fn a_dropped_patient_takes_the_records_of_other_formats_along() {
     let receipt: serde_json::Value = serde_json::from_str(&home.text("out/receipt.json")).unwrap();
     let paths = receipt["files"].as_array().unwrap().iter().filter_map(|it| it["path"].as_str());
     let notes = paths.filter(|path| path.contains("notes/"));
-    let notes = String::from_iter(notes.map(|path| home.text(&format!("out/{path}"))));
-    assert!(notes.contains("cough") && !notes.contains("fever"), "{notes}");
+    let notes = Vec::from_iter(notes.map(|path| home.text(&format!("out/{path}"))));
+    assert!(matches!(&notes[..], [only] if only.contains("cough")), "{notes:?}");
+    home.ok(&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"]);
 }

@@ -1,4 +1,4 @@
-//! Takes the files that belong to patients who have withdrawn out of a run.
+//! Takes the files of patients who have withdrawn, or whom a rule drops, out of a run.
 //!
 //! An emptied file would still tell the recipient by its name that the patient has it.
 
@@ -6,7 +6,6 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_errors::{message, phrase};
 use medveil_persons::loose;
-use medveil_persons::register::Exclusion;
 use medveil_report::Warning;
 
 use crate::error::DatasetError;
@@ -23,27 +22,32 @@ pub(crate) fn withhold_files(
     sources: &mut Sources,
     job: &Job<'_>,
 ) -> Result<Option<Warning>, DatasetError> {
-    let Some(exclusion) = request.study.refusers().exclusion() else { return Ok(None) };
+    // A node's auditor expects each registered file, so there a dropped one leaves empty.
+    let refusers = request.study.refusers();
+    let drops = refusers.has_dropped() && request.settled.is_empty();
+    if refusers.exclusion().is_none() && !drops {
+        return Ok(None);
+    }
     let job = &Job { progress: &|_| (), ..*job };
     let before = sources.files.len();
     sources.files.retain(|source| match source.format {
-        Format::Text => !is_refused_text(request, source, exclusion, job),
+        Format::Text => !is_refused_text(request, source, job),
         Format::FhirJson | Format::Hl7 => !has_only_refusers(request, source, job),
         _ => true,
     });
     if sources.files.is_empty() {
         let reason = message!(
             "study.withdrawn",
-            "all files of the export belong to patients who have withdrawn",
-            "导出数据中的文件均属于已撤回同意的患者"
+            "all files of the export belong to patients who have withdrawn or are dropped",
+            "导出数据中的文件均属于已撤回同意或被规则排除的患者"
         );
         return Err(stop(request, reason));
     }
 
     let withheld = before - sources.files.len();
     let words = phrase!(
-        "files of patients who have withdrawn, which stay here: {withheld}",
-        "{withheld} 个文件属于已撤回同意的患者，未予发布"
+        "files of patients who have withdrawn or are dropped, which stay here: {withheld}",
+        "{withheld} 个文件属于已撤回同意或被规则排除的患者，未予发布"
     );
     Ok((withheld > 0).then(|| Warning { code: Warning::STUDY_FOLLOWED, words: words.into() }))
 }
@@ -65,19 +69,17 @@ pub(super) fn path_numbers(source: &Source) -> impl Iterator<Item = &str> {
     })
 }
 
-fn is_refused_text(
-    request: &Request<'_>,
-    source: &Source,
-    exclusion: &Exclusion,
-    job: &Job<'_>,
-) -> bool {
+fn is_refused_text(request: &Request<'_>, source: &Source, job: &Job<'_>) -> bool {
     let Request { plan, study, .. } = *request;
     if let Some(notes) = plan.notes {
         return study.refusers().contains(study.patient(&text_names::patient(notes, source)));
     }
-    let mut in_path = path_numbers(source);
+    let (mut in_path, exclusion) = (path_numbers(source), study.refusers().exclusion());
+    let is_dropped = |number: &str| study.refusers().is_dropped(study.patient(number));
     let Some(patient) = &source.patient else {
-        let is_refused = |number: &str| exclusion.has_number_or_visit(number);
+        let is_refused = |number: &str| {
+            is_dropped(number) || exclusion.is_some_and(|all| all.has_number_or_visit(number))
+        };
         return in_path.any(is_refused)
             || PatientClues::read(source, job).numbers().any(|number| is_refused(number));
     };
@@ -87,8 +89,10 @@ fn is_refused_text(
         let others = patient.identifiers.iter().map(|(_, value)| value);
         others.chain([&patient.number]).any(|own| loose(own) == loose(number))
     };
+    let is_refused =
+        |number: &str| is_dropped(number) || exclusion.is_some_and(|all| all.has_number(number));
     study.refusers().contains(&patient.number)
-        || !path_numbers(source).any(is_own) && in_path.any(|number| exclusion.has_number(number))
+        || !path_numbers(source).any(is_own) && in_path.any(is_refused)
 }
 
 /// A file of several patients loses only their entries or messages, when it is written.
