@@ -27,6 +27,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::discovery::{Discovery, only};
 use crate::error::DatasetError;
+use crate::intake::parts;
 use crate::packing::{Output, Packing};
 use crate::side_file::SideFile;
 use crate::source::{Source, SourceError, cache_heads, open, single};
@@ -93,6 +94,7 @@ pub fn count_at(
     let found = Discovery::as_stated(&[request.input.to_owned()], &Default::default())?;
     let mut source = single(request.input, found.without_hidden().report_skipped())?;
     source.table()?;
+    parts::require_all(&source)?;
     cache_heads(std::slice::from_mut(&mut source), job);
     let job = &source.job(job);
     let columns = columns(&source, job)?;
@@ -173,8 +175,8 @@ impl Table {
 
     /// What the steward should check about the way the table was read.
     pub fn warnings(&self) -> Vec<medveil_words::Words> {
-        let parts = crate::intake::parts::warnings(&self.source).map(|warning| warning.words);
-        parts.chain(self.source.hidden.notes()).collect()
+        let of_parts = parts::warnings(&self.source).map(|warning| warning.words);
+        of_parts.chain(self.source.hidden.notes()).collect()
     }
 
     /// Whether the hierarchies span so many combinations of levels that a search needs a deadline.
@@ -273,6 +275,7 @@ fn in_file(path: &Path, error: TableError) -> DatasetError {
 fn table_source(path: &Path) -> Result<Source, DatasetError> {
     let source = only(path)?;
     source.table()?;
+    parts::require_all(&source)?;
     Ok(source)
 }
 

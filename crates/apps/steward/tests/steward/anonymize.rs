@@ -97,6 +97,17 @@ fn refused(home: &Home, said: &Said, code: i32, wanted: &[&str]) {
 }
 
 #[test]
+fn a_table_that_lacks_a_part_is_refused() {
+    let home = home();
+    std::fs::create_dir(home.path("parts")).unwrap();
+    for name in ["parts/part-1.csv", "parts/part-2.csv"] {
+        home.write(name, csv(",", "\n"));
+    }
+    let said = home.run(&arguments("parts", "out.csv", &["--model", "k=2"]));
+    refused(&home, &said, 2, &["part number 0 is missing"]);
+}
+
+#[test]
 fn json_has_the_fields_that_programs_rely_on() {
     let home = home();
     let options = ["--sensitive", "diagnosis", "--model", "k=5", "--model", "distinct-l=2"];

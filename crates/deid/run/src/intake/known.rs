@@ -28,9 +28,7 @@ pub fn open_known_list(path: &Path) -> Result<KnownList, KnownListError> {
         return KnownList::open(path);
     }
     let (source, mut report) = (only_table(path)?, ReadReport::default());
-    if let Some(number) = source.missing_part {
-        report.note(path.display(), &parts::missing_part(number));
-    }
+    parts::require_all(&source).map_err(invalid)?;
     if source.format == Format::Parquet {
         let text = parquet_as_csv(&source, &mut report)?;
         return KnownList::from_extracted(path, text.as_bytes(), Some(b','), report);
@@ -138,6 +136,16 @@ mod tests {
         let path = folder.path().join("staff.csv.zst");
         fs::write(&path, zstd::encode_all(text.as_bytes(), 0).unwrap()).unwrap();
         assert_eq!(open_known_list(&path).unwrap().text(), text);
+    }
+
+    #[test]
+    fn a_list_that_lacks_a_part_is_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        for name in ["part-1.csv", "part-2.csv"] {
+            fs::write(folder.path().join(name), "name,ward\nHope Black,3\n").unwrap();
+        }
+        let error = open_known_list(folder.path()).err().unwrap();
+        assert!(error.to_string().contains("part number 0 is missing"), "{error}");
     }
 
     #[test]

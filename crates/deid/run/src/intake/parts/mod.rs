@@ -117,6 +117,12 @@ impl PartFolder {
     }
 }
 
+/// Refuses a table that skips a number, for a reader without a dictionary that could accept that.
+pub(crate) fn require_all(source: &Source) -> Result<(), SourceError> {
+    let Some(number) = source.missing_part else { return Ok(()) };
+    Err(read_error(&source.path, invalid(complete::IncompleteTable::Gap(number))))
+}
+
 /// What the steward should check about the way a table was read.
 pub(crate) fn warnings(source: &Source) -> impl Iterator<Item = Warning> {
     let gap = source.missing_part.map(missing_part);
