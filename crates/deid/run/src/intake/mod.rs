@@ -15,6 +15,7 @@
 //! | `full_text`, `office`, `tar` | all text of any file, for a search |
 //! | `comments` | the text of a workbook that is in no cell |
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -30,7 +31,7 @@ use self::entry::InputFile;
 pub(super) use self::entry::{head, quote_as_recorded};
 use crate::formats::{images, sheets};
 use crate::layouts::{Layouts, reading};
-use crate::losses::Loss;
+use crate::losses::{Loss, gaps};
 use crate::source::{SourceError, Sources, UnreadableFile, holds_data, is_data, read_error};
 use crate::spool;
 use crate::spool::SpoolFile;
@@ -245,7 +246,8 @@ impl Intake<'_> {
                 Ok(_) if crate::secret_files::is_folder_of_records(&path) => {}
                 Ok(_) if file == INCOMPLETE_FOLDER => {
                     if stored.read_dir().is_ok_and(|mut held| held.next().is_some()) {
-                        self.sources.gaps.push(Loss::of_transfer(name.clone(), &stored));
+                        let bytes = gaps::size_below(&stored);
+                        self.sources.gaps.push(Loss::of_transfer(name.clone(), bytes));
                         self.sources.skip(&path, name);
                     }
                 }
@@ -383,12 +385,19 @@ impl Intake<'_> {
     fn add_archive(&mut self, entry: &InputFile, prefix: &str) -> Result<(), SourceError> {
         let budget = &mut archive::UnpackBudget::of_root(&entry.path);
         let entries = archive::unpack(entry, prefix, &mut self.sources.misread_names, budget);
-        let entries = entries.map_err(|error| read_error(&entry.path, error))?;
+        let mut entries = entries.map_err(|error| read_error(&entry.path, error))?;
+        let unfinished = take_unfinished(&mut entries);
         let (files, images) = (self.sources.files.len(), self.sources.images.len());
         self.add_all(&entry.path, entries).inspect_err(|_| {
             self.sources.files.truncate(files);
             self.sources.images.truncate(images);
-        })
+        })?;
+
+        for (name, bytes) in unfinished {
+            self.sources.gaps.push(Loss::of_transfer(name.clone(), bytes));
+            self.sources.skip(&entry.path.join(INCOMPLETE_FOLDER), name);
+        }
+        Ok(())
     }
 
     fn add_file(&mut self, entry: &InputFile) -> Result<(), SourceError> {
@@ -425,10 +434,50 @@ impl Intake<'_> {
     }
 }
 
+/// Removes the members that unfinished transfers have left. Returns their bytes by folder.
+fn take_unfinished(members: &mut Vec<InputFile>) -> BTreeMap<String, u64> {
+    let mut folders = BTreeMap::<String, u64>::new();
+    members.retain(|member| {
+        let parts = Vec::from_iter(member.name.split('/'));
+        let Some(at) = parts.iter().position(|part| *part == INCOMPLETE_FOLDER) else {
+            return true;
+        };
+        *folders.entry(parts[..=at].join("/")).or_default() += member.size().unwrap_or_default();
+        false
+    });
+    folders
+}
+
 /// Lists a file of a release whose format is known.
 pub(super) fn released(path: &Path, format: crate::Format) -> Result<Sources, SourceError> {
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let mut sources = Sources::default();
     InputFile::new(path.to_owned(), name).add(Some(format), Scope::Exact, &mut sources)?;
     Ok(sources)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+
+    use super::*;
+
+    #[test]
+    fn an_unfinished_transfer_in_an_archive_is_a_loss() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("export.zip");
+        let mut zip = zip::ZipWriter::new(fs::File::create(&path).unwrap());
+        let options = zip::write::SimpleFileOptions::default()
+            .compression_method(zip::CompressionMethod::STORE);
+        for name in ["labs.csv", "pacs/.medveil-incomplete/study/a.dcm"] {
+            zip.start_file(name, options).unwrap();
+            zip.write_all(b"patient_id,glucose\nP1,5.5\n").unwrap();
+        }
+        zip.finish().unwrap();
+
+        let mut sources = list(&[path], Scope::ByContent).unwrap();
+        let losses = gaps::take(&mut sources).unwrap();
+        let found = Vec::from_iter(losses.iter().map(|loss| (loss.file.as_str(), loss.bytes)));
+        assert_eq!(found, [("pacs/.medveil-incomplete", 26)]);
+    }
 }

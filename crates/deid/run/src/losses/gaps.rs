@@ -22,14 +22,14 @@ impl Loss {
         Loss { file: format!("{table}/part-{number}"), bytes, cause, names: NameSource::Part }
     }
 
-    /// That of the studies which a transfer from a PACS has left in `folder`.
-    pub(crate) fn of_transfer(name: String, folder: &Path) -> Loss {
+    /// That of the studies which a transfer from a PACS has left in the folder `name`.
+    pub(crate) fn of_transfer(name: String, bytes: u64) -> Loss {
         let cause = message!(
             "pacs.incomplete",
             "the transfer of these studies is incomplete",
             "其中的检查尚未传输完整"
         );
-        Loss { file: name, bytes: size_below(folder), cause, names: NameSource::Image }
+        Loss { file: name, bytes, cause, names: NameSource::Image }
     }
 
     /// That of the pixels of these images. It is one loss, since an export may lack all on purpose.
@@ -105,7 +105,7 @@ fn is_directory(image: &Image) -> bool {
 }
 
 /// A receiver may be moving these files, so those that cannot be found count as empty.
-fn size_below(folder: &Path) -> u64 {
+pub(crate) fn size_below(folder: &Path) -> u64 {
     let size = |entry: std::fs::DirEntry| match entry.metadata() {
         Ok(found) if found.is_dir() => size_below(&entry.path()),
         found => found.map_or(0, |found| found.len()),
