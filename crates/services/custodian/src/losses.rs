@@ -38,6 +38,8 @@ pub(crate) struct SourceLosses {
     /// Those that nobody has accepted, and the names of all damaged tables.
     open: Vec<Loss>,
     damaged: Vec<String>,
+    /// The missing parts whose names free text may need. Nobody can accept them.
+    needed: Vec<Loss>,
 }
 
 impl SourceLosses {
@@ -55,7 +57,14 @@ impl SourceLosses {
         let mut open = lost_images(folder, sources, &job).map_err(unopened)?;
         let parts = missing_parts(folder, sources);
         let (images, tables) = (open.len(), parts.len());
-        open.extend(parts);
+        let mut needed = Vec::new();
+        if !parts.is_empty() {
+            let dictionary = read_dictionary(&settings.plans, label)?;
+            for part in parts {
+                let list = if part.is_needed(&dictionary) { &mut needed } else { &mut open };
+                list.push(part);
+            }
+        }
 
         if !open.is_empty() {
             let dictionary = ConfirmedSchema::read(&settings.plans, label)?;
@@ -65,7 +74,7 @@ impl SourceLosses {
             };
             open.retain(|loss| !dictionary.accepts(loss) && !is_old(loss));
         }
-        Ok(SourceLosses { images, tables, open, damaged: Vec::new() })
+        Ok(SourceLosses { images, tables, open, damaged: Vec::new(), needed })
     }
 
     /// The damaged tables, if the source can do without all of them.
@@ -79,7 +88,7 @@ impl SourceLosses {
             damaged_tables(sources, &dictionary, &reading_tables(settings)).map_err(unreadable)?;
         let damaged = Vec::from_iter(open.iter().map(|loss| loss.file.clone()));
         open.retain(|loss| loss.accepted_by(&dictionary).is_none());
-        Ok(SourceLosses { images: 0, tables: damaged.len(), open, damaged })
+        Ok(SourceLosses { images: 0, tables: damaged.len(), open, damaged, needed: Vec::new() })
     }
 
     /// The names of the damaged tables.
@@ -123,7 +132,8 @@ impl SourceLosses {
         let line = |loss: &Loss| {
             format!("{}, {} bytes: {}", loss.file.escape_debug(), loss.bytes, loss.cause)
         };
-        let files: Vec<String> = self.open.iter().map(line).collect();
+        let mut files: Vec<String> = self.open.iter().map(line).collect();
+        files.extend(self.needed.iter().map(|loss| format!("{}, {NEEDED}", line(loss))));
         let finding = format!("unreadable or missing files: {}", files.len());
         (!files.is_empty()).then(|| SourceFault::incomplete(&finding, &files.join("; ")))
     }
@@ -190,6 +200,10 @@ impl Store {
         Ok(found.optional()?.unwrap_or_default())
     }
 }
+
+const NEEDED: &str = "\
+    which cannot be accepted, since free text may need its names: restore the part, or renumber \
+    the parts if it was never written";
 
 const HEADING: &str = "\
     The hospital could not read these parts of its source. The counts cover all its patients.\n\

@@ -51,6 +51,11 @@ impl Loss {
         dictionary.loss(&self.file, self.bytes).map(|loss| loss.accepted_by.as_str())
     }
 
+    /// Whether free text may need the names in this lost table or part, under any plan.
+    pub fn is_needed(&self, dictionary: &Schema) -> bool {
+        names::is_needed(self, dictionary)
+    }
+
     /// What the steward is told of it, once it is accepted.
     pub fn note(&self, dictionary: &Schema) -> Message {
         let cause = &self.cause;

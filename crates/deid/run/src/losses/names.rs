@@ -116,7 +116,11 @@ pub(crate) fn require_names(
 
 /// Whether any plan may need the names in a lost table. A node loses it before it knows its plans.
 pub(super) fn is_needed(loss: &Loss, dictionary: &Schema) -> bool {
-    let has_names = match entry(dictionary, &loss.file) {
+    let file = match loss.file.rsplit_once('/') {
+        Some((table, _)) if loss.names == NameSource::Part => table,
+        _ => loss.file.as_str(),
+    };
+    let has_names = match entry(dictionary, file) {
         Some(table) => table.columns.iter().any(is_personal),
         None => loss.names != NameSource::None,
     };

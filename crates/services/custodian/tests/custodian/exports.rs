@@ -288,3 +288,21 @@ fn the_loss_of_a_table_with_names_that_text_may_need_cannot_be_accepted() {
     accept(&world);
     assert_eq!((fault(&world).as_deref(), version(&world)), (Some("custodian.source"), 1));
 }
+
+#[test]
+fn the_loss_of_a_part_with_names_that_text_may_need_cannot_be_accepted() {
+    let world = World::new(20);
+    let notes = second_table("note", "Ada was seen today and her cough is much better now.");
+    std::fs::write(world.home.path().join("data/notes.csv"), notes).unwrap();
+    assert_eq!(fault(&world), None);
+
+    let people = world.home.path().join("data/people");
+    std::fs::create_dir(&people).unwrap();
+    for name in ["part-1.csv", "part-2.csv"] {
+        std::fs::write(people.join(name), second_table("patient_name", "Ada Brook")).unwrap();
+    }
+    let waits = Some("custodian.source_incomplete");
+    assert_eq!(fault(&world).as_deref(), waits);
+    accept(&world);
+    assert_eq!((fault(&world).as_deref(), version(&world)), (waits, 1));
+}
