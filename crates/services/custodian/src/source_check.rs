@@ -8,7 +8,7 @@ use medveil_deid_core::study::MasterKey;
 use medveil_ledger::{ChainId, OrganisationId, Slug};
 use medveil_omop::Mapped;
 use medveil_protocol::{DatasetProfile, Variable};
-use medveil_run::fingerprint;
+use medveil_run::{Converted, fingerprint};
 use medveil_vault::store::Buckets;
 use serde::Serialize;
 
@@ -28,7 +28,7 @@ use crate::persons::{self, Declaration, MappedSource, Roster};
 use crate::profile::{Refusers, profile};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
-use crate::settings::{DatasetSettings, Settings};
+use crate::settings::{DatasetSettings, Place, Settings};
 use crate::source::{Dataset, live};
 use crate::store::Store;
 use crate::variables::{Draft, draft};
@@ -196,8 +196,33 @@ pub fn accept(settings: &Settings, label: Slug, fault: &str) -> Result<PathBuf, 
     Ok(path)
 }
 
-/// With `refusers`, it also profiles the other patients.
+/// Reads a source without the damaged tables whose loss its dictionary accepts, as a custodian
+/// does. With `refusers`, it also profiles the other patients.
 fn read(
+    settings: &Settings,
+    dataset: &DatasetSettings,
+    declaration: &Declaration,
+    refusers: Option<&Refusers>,
+) -> Result<(Contents, Roster), JobError> {
+    let whole = read_whole(settings, dataset, declaration, refusers);
+    let Err(JobError::Reason(Reason::Source { fault })) = &whole else { return whole };
+    let Some(input) = dataset.path.local() else { return whole };
+
+    // If the search fails too, the first fault is the one to tell.
+    let found =
+        live(input).and_then(|sources| SourceLosses::of_tables(&sources, dataset.label, settings));
+    let Some(tables) = found.ok().filter(|tables| !tables.files().is_empty()) else { return whole };
+    if tables.fault().is_some() {
+        return Err(Reason::Source { fault: format!("{fault}; {ADVICE}") }.into());
+    }
+
+    let rest = Converted::without(input, &tables.files(), &settings.folder)
+        .map_err(|error| Reason::Source { fault: error.to_string() })?;
+    let readable = DatasetSettings { path: Place::Folder(rest.path().into()), ..dataset.clone() };
+    read_whole(settings, &readable, declaration, refusers)
+}
+
+fn read_whole(
     settings: &Settings,
     dataset: &DatasetSettings,
     declaration: &Declaration,
@@ -227,8 +252,7 @@ fn read(
     let losses =
         is_new.then(|| SourceLosses::find((&input, sources), None, dataset.label, settings));
     if let Some(fault) = losses.transpose()?.and_then(|losses| losses.fault()) {
-        let advice = "repair them, or accept their loss with `medveil review --accept-loss`";
-        return Err(Reason::Source { fault: format!("{}; {advice}", fault.details) }.into());
+        return Err(Reason::Source { fault: format!("{}; {ADVICE}", fault.details) }.into());
     }
     let dictionary = &crate::confirmed_schema::read_dictionary(&settings.plans, dataset.label)?;
     let converted = Conversion { dataset, input: &input, sources, dictionary, scratch }.all()?;
@@ -373,3 +397,5 @@ fn check_joined(
 fn is_table(file: &SchemaFile) -> bool {
     file.layout().is_some_and(Layout::is_table)
 }
+
+const ADVICE: &str = "repair the source, or accept the loss with `medveil review --accept-loss`";

@@ -306,3 +306,25 @@ fn the_loss_of_a_part_with_names_that_text_may_need_cannot_be_accepted() {
     accept(&world);
     assert_eq!((fault(&world).as_deref(), version(&world)), (waits, 1));
 }
+
+#[test]
+fn a_new_source_is_checked_without_a_damaged_table_whose_loss_is_accepted() {
+    let world = World::new(20);
+    let labs = second_table("glucose", "5.5").replacen("P0009,5.5", "P0009,5.5,a,b", 1);
+    std::fs::write(world.home.path().join("data/labs.csv"), &labs).unwrap();
+    let check = || source_check::check(&world.settings(), &world.settings().datasets[0]);
+    assert!(format!("{:?}", check().unwrap_err()).contains("--accept-loss"));
+
+    let loss = medveil_schema::AcceptedLoss {
+        file: "labs.csv".into(),
+        bytes: labs.len() as u64,
+        accepted_by: "Lin".into(),
+    };
+    let dictionary = medveil_schema::Schema::default().accepting([loss]).to_toml();
+    let folder = world.home.path().join("plans/schemas");
+    std::fs::create_dir_all(&folder).unwrap();
+    std::fs::write(folder.join(format!("{LABEL}.toml")), dictionary).unwrap();
+
+    let files = check().unwrap().files;
+    assert_eq!(Vec::from_iter(files.iter().map(|file| file.path.as_str())), ["visits.csv"]);
+}
