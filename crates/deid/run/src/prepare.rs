@@ -86,6 +86,8 @@ pub(super) fn for_receipt(
         }
         // It was readable then, so a fault is reported.
         source.in_folder = false;
+        // The receipt says how it was read, so its delimiter is no longer in question.
+        source.ignored_delimiter = None;
         let Some(dialect) = Dialect::of_source(&file.format) else { continue };
         intake::quote_as_recorded(source, dialect.delimiter)
             .map_err(|error| read_error(&source.path, error))?;

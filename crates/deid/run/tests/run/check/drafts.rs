@@ -113,3 +113,17 @@ fn the_punctuation_of_a_short_note_stops_no_run() {
     fs::write(extract.path("in/note.txt"), "Hello! Refill needed\nThanks! See you\n").unwrap();
     assert!(extract.run(SAFE_HARBOR).is_ok());
 }
+
+#[test]
+fn a_release_with_an_unusual_delimiter_verifies_without_stating_it_again() {
+    let extract = Extract::new();
+    let rows: String = (0..20).map(|n| format!("P{}^not recovered\n", 70_001 + n)).collect();
+    fs::write(extract.path("in/t.csv"), format!("patient_id^outcome\n{rows}")).unwrap();
+
+    let (run, inputs) = (extract.set_up(SAFE_HARBOR), [extract.path("in")]);
+    let (request, never) = (run.request(&inputs, Language::En).unwrap(), AtomicBool::new(false));
+    let mut stated = job(&never);
+    stated.hints.delimiter = Some(b'^');
+    dataset::deidentify(&request, &extract.path("out"), true, &stated).unwrap();
+    assert!(extract.verifies());
+}
