@@ -81,7 +81,9 @@ impl ConfirmedSchema {
                 }
                 continue;
             };
-            let own = table.columns.iter().filter(|it| it.place.is_none()).map(|it| &it.name);
+            // A later export may lack a confirmed column. Under another name it is withheld as new.
+            let is_required = |it: &&Column| it.place.is_none() && !lists_all_columns(table);
+            let own = table.columns.iter().filter(is_required).map(|it| &it.name);
             let columns = own.chain(table.columns.iter().flat_map(Column::needed_columns));
             let mut names = columns.chain(&table.patient).chain(&table.through);
             if let Some(name) = names.find(|name| !file.has_column(name)) {
@@ -105,7 +107,7 @@ pub(crate) fn read_dictionary(plans: &Path, label: Slug) -> Result<Schema, Reaso
 /// other columns is left to the [check](crate::amendments).
 pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
     // A column that an export has gained since is withheld until somebody has seen it.
-    if confirmed.is_confirmed() && !confirmed.columns.is_empty() {
+    if lists_all_columns(confirmed) {
         let is_new = |column: &&mut Column| confirmed.position(&column.name).is_none();
         model.columns.iter_mut().filter(is_new).for_each(|column| column.remove = true);
     }
@@ -148,6 +150,11 @@ pub(crate) fn overlay(mut model: Table, confirmed: &Table) -> Table {
     table.keep_types |= model.keep_types;
     table.date_order = table.date_order.or(model.date_order);
     table
+}
+
+/// Whether an entry has every column that its table had when it was confirmed.
+fn lists_all_columns(confirmed: &Table) -> bool {
+    confirmed.is_confirmed() && !confirmed.columns.is_empty()
 }
 
 /// Whether the dictionary of a registered version is confirmed for every plan.
