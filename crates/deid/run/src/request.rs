@@ -43,6 +43,12 @@ pub struct Request<'a> {
 }
 
 impl Request<'_> {
+    /// Whether the inputs are files that a node has registered. A verification settles only how
+    /// its tables are read.
+    pub(super) fn is_registered(&self) -> bool {
+        self.is_partial() || self.settled.values().any(|file| file.format.is_some())
+    }
+
     /// Whether the inputs are selected records of larger files. An auditor repeats single records,
     /// so their results must not depend on other records.
     pub(super) fn is_partial(&self) -> bool {

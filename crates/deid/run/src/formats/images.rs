@@ -289,7 +289,7 @@ impl RecordFormat for ImageRun {
             origins: Some(done.origins),
         };
         // The loss has the same size as in a review, which also sees the images that rules drop.
-        if pixels.without_pixels > 0 && request.settled.is_empty() {
+        if pixels.without_pixels > 0 && !request.is_registered() {
             let found = search::in_images(&source.images, job)?;
             changes.losses.extend(found.into_iter().filter(|loss| loss.file == gaps::PIXELS));
         }
@@ -329,7 +329,7 @@ fn lost_documents(count: u64) -> Option<Warning> {
 /// A run passes over damaged images, to name them all as losses. A node has no such list, and so
 /// follows the plan.
 fn on_damage(request: &Request<'_>) -> Invalid {
-    if request.settled.is_empty() { Invalid::Redact } else { request.plan.head.invalid }
+    if request.is_registered() { request.plan.head.invalid } else { Invalid::Redact }
 }
 
 /// The cause, if an image was withheld because it cannot be read.

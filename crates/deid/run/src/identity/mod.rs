@@ -100,9 +100,7 @@ pub(super) fn check_plan(request: &Request<'_>) -> Result<(), DatasetError> {
 
 fn is_resolved(request: &Request<'_>) -> bool {
     // An auditor repeats single records of registered files, so they must not depend on others.
-    let is_registered =
-        request.settled.values().any(|file| file.format.is_some() || !file.positions.is_empty());
-    !is_registered && request.study.links_numbers(request.plan)
+    !request.is_registered() && request.study.links_numbers(request.plan)
 }
 
 /// The patients of the roster, and of all formats other than tables.

@@ -24,7 +24,7 @@ pub(crate) fn withhold_files(
 ) -> Result<Option<Warning>, DatasetError> {
     // A node's auditor expects each registered file, so there a dropped one leaves empty.
     let refusers = request.study.refusers();
-    let drops = refusers.has_dropped() && request.settled.is_empty();
+    let drops = refusers.has_dropped() && !request.is_registered();
     if refusers.exclusion().is_none() && !drops {
         return Ok(None);
     }
