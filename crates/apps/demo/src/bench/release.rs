@@ -66,9 +66,21 @@ const LABEL: &str = "visits";
 const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The section of `node.toml` for the dataset.
-pub const SETTINGS: &str = "\n[releases]\n\n[[releases.dataset]]\nlabel = \"visits\"\n\
-                            path = \"extract/visits.csv\"\nkey = \"keys/data.key\"\n\
-                            patient = \"patient_id\"\n";
+const SETTINGS: &str = "\n[releases]\n\n[[releases.dataset]]\nlabel = \"visits\"\n\
+                        path = \"extract/visits.csv\"\nkey = \"keys/data.key\"\n\
+                        patient = \"patient_id\"\n";
+
+/// Gives the node in `home` a confirmed dataset of synthetic visits, from its next start on.
+pub fn add_visits(home: &Path, patients: u64) -> Result<(), Failure> {
+    medveil_synth::csv::write_all(&home.join("extract"), patients, 1, &mut |_| {})
+        .map_err(Failure::unusable)?;
+    medveil_steward::command::key::write(&home.join("keys/data.key"), false)?;
+    crate::consortium::add_dictionaries(home).map_err(Failure::unusable)?;
+
+    let settings = home.join(medveil_node::Settings::FILE);
+    let before = std::fs::read_to_string(&settings).map_err(Failure::unusable)?;
+    std::fs::write(&settings, before + SETTINGS).map_err(Failure::unusable)
+}
 
 /// Runs the benchmark.
 pub fn run(args: &ReleaseBenchArgs, console: &Console) -> Result<(), Failure> {
@@ -98,14 +110,7 @@ fn measure(
     }
     console.note(console.text("a dataset is made and registered ...", "生成并登记数据集……"));
     let home = network.members()[0].folder.clone();
-    let extract = home.join("extract");
-    medveil_synth::csv::write_all(&extract, args.patients, 1, &mut |_| {})
-        .map_err(Failure::unusable)?;
-    medveil_steward::command::key::write(&home.join("keys/data.key"), false)?;
-    crate::consortium::add_dictionaries(&home).map_err(Failure::unusable)?;
-    let settings = home.join(medveil_node::Settings::FILE);
-    let text = std::fs::read_to_string(&settings).map_err(Failure::unusable)?;
-    std::fs::write(&settings, text + SETTINGS).map_err(Failure::unusable)?;
+    add_visits(&home, args.patients)?;
     network.kill(0)?;
     network.run(0)?;
 

@@ -44,7 +44,7 @@ use medveil_words::words;
 use serde_json::{Value, json};
 
 use super::ledger::members::{Network, Plan};
-use super::release::{SETTINGS, set, signer, wait_until};
+use super::release::{add_visits, set, signer, wait_until};
 
 /// `medveil bench vitals`.
 #[derive(Args, Debug)]
@@ -387,14 +387,9 @@ fn scene(network: &mut Network, console: &Console) -> Result<Scene, Failure> {
 
 /// Makes the hospital's visits and their settings. Returns the id of a patient who has one.
 fn records(home: &Path) -> Result<String, Failure> {
-    medveil_steward::command::key::write(&home.join("keys/data.key"), false)?;
-    medveil_synth::csv::write_all(&home.join("extract"), 20, 1, &mut |_| {})
-        .map_err(Failure::unusable)?;
-    let settings = home.join(medveil_node::Settings::FILE);
-    let visits = std::fs::read_to_string(&settings)
-        .and_then(|before| std::fs::write(&settings, before + SETTINGS))
-        .and_then(|()| std::fs::read_to_string(home.join("extract/visits.csv")))
-        .map_err(Failure::unusable)?;
+    add_visits(home, 20)?;
+    let visits = std::fs::read_to_string(home.join("extract/visits.csv"));
+    let visits = visits.map_err(Failure::unusable)?;
     let id = visits.lines().nth(1).and_then(|visit| visit.split(',').nth(1));
     id.map(str::to_owned).ok_or_else(|| Failure::unusable("the hospital has no visits"))
 }

@@ -22,7 +22,7 @@ use medveil_steward::failure::Failure;
 use medveil_steward::signals::interruptible;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
-use crate::bench::release::{SETTINGS, contract};
+use crate::bench::release::{add_visits, contract};
 use crate::cluster::{Cluster, free_ports};
 
 /// The members with their roles. With five, one can be suspended and four validators are left.
@@ -96,13 +96,7 @@ impl<'a> Stage<'a> {
         let made =
             Members::parse(&list).and_then(|members| members.create(&network, clock::now_ms()));
         let genesis = made.map_err(|refusal| refused(&refusal, console))?.genesis;
-        let home = network.join(MEMBERS[OWNER].0);
-        medveil_synth::csv::write_all(&home.join("extract"), patients, 1, &mut |_| {})
-            .map_err(Failure::unusable)?;
-        medveil_steward::command::key::write(&home.join("keys/data.key"), false)?;
-        let settings = home.join(medveil_node::Settings::FILE);
-        let before = std::fs::read_to_string(&settings).map_err(Failure::unusable)?;
-        std::fs::write(&settings, before + SETTINGS).map_err(Failure::unusable)?;
+        add_visits(&network.join(MEMBERS[OWNER].0), patients)?;
         let mut cluster = Cluster::open(&network, None, &[]).map_err(Failure::unusable)?;
         cluster.start_all().map_err(Failure::unusable)?;
         let interrupted = interruptible();

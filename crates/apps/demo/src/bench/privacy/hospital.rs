@@ -1,15 +1,18 @@
 //! Generates a hospital and makes releases of it.
 
 use std::collections::{BTreeMap, HashMap};
-use std::path::PathBuf;
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site};
 use medveil_deid_core::assess::{Grade, Knowledge, required_class};
+use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::builtin;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_run::{self as dataset, DatasetError, Request, RunOutcome};
+use medveil_schema::Schema;
 use medveil_steward::command::plan_file::{load_plan, plan_folder};
 use medveil_steward::failure::Failure;
 use tempfile::TempDir;
@@ -90,8 +93,9 @@ impl Hospital {
         let scratch = tempfile::tempdir_in(&self.folder).map_err(Failure::unusable)?;
         let out = scratch.path().join("release");
         let key = MasterKey::from_bytes([1; 32]);
-        let study = Study::new(&key, "bench", plan.head.suite, None);
         let inputs: Vec<PathBuf> = files.iter().map(|file| self.path(file)).collect();
+        let answers = keep_open_columns(name, &inputs, scratch.path())?;
+        let study = Study::new(&key, "bench", plan.head.suite, None).with_extract(answers);
         let request = Request {
             inputs: &inputs,
             plan,
@@ -204,6 +208,19 @@ impl Hospital {
     fn visit_rows(&self) -> HashMap<String, usize> {
         self.tables.visits.column("visit_id").map(str::to_owned).zip(0..).collect()
     }
+}
+
+/// Answers that the open columns leave. A draft would lack them, and so look safer than a release.
+fn keep_open_columns(plan: &str, inputs: &[PathBuf], folder: &Path) -> Result<Extract, Failure> {
+    let dictionary = folder.join("dictionary.toml");
+    let answer = ["review", "--plan", plan, "--by", "Benchmark", "--set", "unanswered=keep"];
+    let mut arguments = Vec::from_iter(answer.map(OsStr::new));
+    arguments.extend([OsStr::new("--json"), OsStr::new("--schema"), dictionary.as_os_str()]);
+    arguments.extend(inputs.iter().map(|input| input.as_os_str()));
+    run_itself(&arguments, std::process::Stdio::null())?;
+
+    let text = std::fs::read_to_string(dictionary).map_err(Failure::unusable)?;
+    Ok(Extract::declared(Schema::from_toml(&text).map_err(Failure::unusable)?))
 }
 
 fn origins(visits: &Table, rows: &HashMap<String, usize>) -> Result<Vec<usize>, Failure> {
