@@ -155,7 +155,8 @@ impl Run {
     }
 
     /// Verifies the finished output and records the delivery, whether or not a page is open.
-    /// A draft stops that. So do new withdrawals, unless they have the steward's [`Lookup::confirmation`].
+    /// A draft stops that. So do new withdrawals, unless they have the steward's
+    /// [`Lookup::confirmation`].
     pub(crate) fn approve(&self, studies: &Studies, confirmation: &str) {
         let (lookup, confirmation) = (Arc::clone(&self.lookup), confirmation.to_owned());
         let (studies, draft) = (studies.clone(), Arc::clone(&self.draft));

@@ -16,7 +16,8 @@ use crate::action::review_pixels::ReviewPixels;
 use crate::csv::encoding::text_of;
 use crate::plan::{Match, Plan, Rule};
 
-/// A keyed digest of an image's file, or of a series that may show a face. It differs between keys and studies.
+/// A keyed digest of an image's file, or of a series that may show a face. It differs between keys
+/// and studies.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct ImageId(String);

@@ -339,8 +339,9 @@ impl Receipt {
         Plan::from_json(&self.plan.to_string()).map_err(ReceiptError::Plan)
     }
 
-    /// Whether the files are a draft. The receipt's schema tells that too, so a mark that is missing,
-    /// as in receipts up to version 0.4, makes no release of them. `plan` is the receipt's own.
+    /// Whether the files are a draft. The receipt's schema tells that too, so a mark that is
+    /// missing, as in receipts up to version 0.4, makes no release of them. `plan` is the receipt's
+    /// own.
     pub fn is_draft(&self, plan: &Plan) -> bool {
         self.draft || self.input_schema().is_some_and(|it| !Unconfirmed::new(plan, &it).is_empty())
     }

@@ -55,12 +55,15 @@ fn deid(home: &Home, input: &str) -> Said {
     run(home, &format!("deid {input} --plan dicom-basic --key my.key --out out --overwrite"), 0)
 }
 
-/// Runs without a loss that stops the run at first, and that a person then accepts.
-fn deid_without(home: &Home, input: &str, loss: &str) -> Said {
+/// Runs without losses that stop the run at first, and that a person then accepts.
+fn deid_without(home: &Home, input: &str, losses: &[&str]) -> Said {
     let deid = format!("deid {input} --plan dicom-basic --key my.key --out out --overwrite");
-    assert!(run(home, &deid, 2).stderr.contains(loss));
+    let stop = run(home, &deid, 2).stderr;
     let review = format!("review {input} --plan dicom-basic --schema d.toml");
-    run(home, &format!("{review} --by Lin --accept-loss {loss}"), 0);
+    for loss in losses {
+        assert!(stop.contains(loss), "{stop}");
+        run(home, &format!("{review} --by Lin --accept-loss {loss}"), 0);
+    }
     run(home, &format!("{deid} --schema d.toml"), 0)
 }
 
@@ -132,7 +135,7 @@ fn incomplete_studies_are_reported_and_sent_only_on_request() {
     home.write("cd/S1/IM2", &whole[..whole.len() - 2]);
     home.write("cd/S2/IM2", &whole[..20]);
     home.write("cd/S3/COPY", image(3, 1));
-    let said = deid(&home, "cd");
+    let said = deid_without(&home, "cd", &["S1/IM2", "S2/IM2"]);
     for words in ["has 1 of its 2 images", "may be incomplete", "UID of another: 1"] {
         assert_eq!(said.stderr.matches(words).count(), 1, "{}", said.stderr);
         assert!(home.text("out/report.json").contains(words));
@@ -158,7 +161,7 @@ fn a_cd_is_checked_against_its_dicomdir_and_its_viewer_is_skipped() {
     assert!(!deid(&home, "cd").stderr.contains("incomplete"));
     assert!(!home.path("out/VIEWER").exists() && !home.path("out/README.TXT").exists());
     fs::remove_file(home.path("cd/S1/IM2")).unwrap();
-    let said = deid_without(&home, "cd", "DICOMDIR/missing-1");
+    let said = deid_without(&home, "cd", &["DICOMDIR/missing-1"]);
     assert_eq!(said.stderr.matches("has 1 of its 2 images").count(), 1);
     run(&home, "verify out/receipt.json --raw cd --key my.key", 0);
 }
@@ -172,7 +175,7 @@ fn studies_that_dcmtk_pushes_are_released_unless_it_aborts() {
         format!("storescu -aec MEDVEIL +sd 127.0.0.1 {}", address.rsplit(':').next().unwrap());
     succeed(&mut tool(&home, &format!("{store} cd/S1 cd/S2")));
     succeed(&mut tool(&home, &format!("{store} --abort cd/S3/IM1")));
-    let said = deid_without(&home, "inbox", ".medveil-incomplete");
+    let said = deid_without(&home, "inbox", &[".medveil-incomplete"]);
     assert!(said.stderr.contains("transfer of these studies is incomplete"));
     assert_eq!(files(&home.path("out/images")).len(), 4);
 }

@@ -53,7 +53,10 @@ fn start() -> Trial {
             std::fs::create_dir_all(folder.join(to).parent().unwrap()).unwrap();
             std::fs::copy(home.path(from), folder.join(to)).unwrap();
         }
-        home.write_key(&format!("{}/keys/data.key", network.dir(member)));
+        let dir = network.dir(member);
+        std::fs::create_dir(folder.join("plans/schemas")).unwrap();
+        home.confirm(&[&format!("{dir}/extract")], &format!("{dir}/plans/schemas/tumours.toml"));
+        home.write_key(&format!("{dir}/keys/data.key"));
         let settings = std::fs::File::options().append(true).open(folder.join("node.toml"));
         settings.unwrap().write_all(RELEASES.as_bytes()).unwrap();
     }

@@ -37,7 +37,9 @@ pub(super) fn panel(look: &Look, work: &Work, scan: &Scan) -> Markup {
                         bdi { (loss.file) } (look.say(": ", "："))
                         (without_folders(loss.cause.in_language(look.language)))
                     }
-                    @if !is_open(loss) { (mark(Tone::Good, look.say("Loss accepted", "已接受缺失"))) }
+                    @if !is_open(loss) {
+                        (mark(Tone::Good, look.say("Loss accepted", "已接受缺失")))
+                    }
                 }
             }
             @if losses.iter().any(is_open) {

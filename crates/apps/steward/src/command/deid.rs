@@ -314,14 +314,17 @@ fn next_step(document: &Document, args: &DeidArgs<impl Args>, console: &Console)
     let has_questions = document.conclusion.as_ref().is_some_and(|found| found.open_questions > 0);
     let command = if document.draft || has_questions {
         // A release needs no permission to go beside a draft.
-        let (en, zh) = match out == folders(args).release {
-            true => (" and --overwrite", "和 --overwrite "),
-            false => ("", ""),
-        };
-        console.wrapped(console.say(
-            format!("Next: confirm the columns, then repeat this run with --schema{en}:"),
-            format!("下一步：用以下命令确认各列，再加上 --schema {zh}重新运行："),
-        ));
+        console.wrapped(if out == folders(args).release {
+            console.text(
+                "Next: confirm the columns, then repeat this run with --schema and --overwrite:",
+                "下一步：用以下命令确认各列，再加上 --schema 和 --overwrite 重新运行：",
+            )
+        } else {
+            console.text(
+                "Next: confirm the columns, then repeat this run with --schema:",
+                "下一步：用以下命令确认各列，再加上 --schema 重新运行：",
+            )
+        });
         let beside = || beside_release(out, ".dictionary.toml");
         next_command::review(args, &args.schema.clone().unwrap_or_else(beside))
     } else if matches!(document.sharing(), Sharing::Unmeasured | Sharing::JudgeFirst) {

@@ -180,8 +180,8 @@ mod desk {
         let part = "--b\r\nContent-Disposition: form-data; name=";
         let form = format!(
             "{part}\"keep-files\"\r\n\r\non\r\n\
-             {part}\"file\"; filename=\"a.csv\"\r\n\r\npatient_id,name\nP1,Ada {PLANTED}\nP2,Bo Li\n\
-             \r\n--b--\r\n"
+             {part}\"file\"; filename=\"a.csv\"\r\n\r\n\
+             patient_id,name\nP1,Ada {PLANTED}\nP2,Bo Li\n\r\n--b--\r\n"
         );
         let desk = Desk::start(&home);
         let answer = desk.ask("POST /files", &form);

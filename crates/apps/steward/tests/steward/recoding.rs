@@ -217,13 +217,11 @@ fn claims_reveal_neither_a_long_stay_nor_the_original_month() {
         let left = format!("{month}/{}/2024", day + nights);
         format!(",{month}/{day}/2024,{left},{left},{},50 and over", nights + 1)
     };
-    let days =
-        "{ name = 'covered_days', type = 'number', known-as = 'visit', confirmed-by = 'Lin' }";
-    home.write(
-        "d.toml",
-        format!("version = 4\n[[table]]\nfile = 'visits.csv'\ncolumns = [{days}]"),
-    );
-    release_visits(&home, header, cells, "--schema d.toml");
+    // The days may tell a date, so the first draft lacks them.
+    release_visits(&home, header, cells, "");
+    let review = "review visits.csv --plan gbt-37964-controlled --schema d.toml --by Lin";
+    assert_eq!(run(&home, &format!("{review} --set visits.covered_days=keep")).code, Some(0));
+    release_visits(&home, header, cells, "--schema d.toml --overwrite");
     for row in rows(&home, "visits") {
         assert_eq!(row["claim_thru_date"], row["discharge_date"]);
         assert_eq!((row["admit_date"].len(), row["discharge_date"].len()), (10, 10));

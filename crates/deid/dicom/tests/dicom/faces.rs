@@ -54,7 +54,10 @@ fn every_plan_withholds_the_head_and_volumes_of_an_unknown_part() {
         (&[(MODALITY, "DX"), (PART, "SKULL")], false),
         (&[(PART, "HEAD"), (FEATURES, "NO")], false),
     ] {
-        let is_withheld = |options| matches!(run(&plan(options), &image(attributes)), Ok(Outcome::Withheld(it)) if it.is_face());
+        let is_withheld = |options| {
+            let outcome = run(&plan(options), &image(attributes));
+            matches!(outcome, Ok(Outcome::Withheld(it)) if it.is_face())
+        };
         assert_eq!((is_withheld(""), is_withheld(RELEASE)), (waits, false), "{attributes:?}");
     }
 }

@@ -57,7 +57,8 @@ impl Hidden {
             (!self.columns.is_empty()).then(|| {
                 let Words { en, zh } = columns;
                 words!(
-                    "columns that are hidden in the workbook, and withheld unless they are keys: {en}",
+                    "columns that are hidden in the workbook, and withheld unless they are \
+                     keys: {en}",
                     "工作簿中隐藏的列（除键以外不予发布）：{zh}"
                 )
             }),

@@ -536,7 +536,9 @@ mod tests {
             ("2024-02-29T00:00:00.000+08:00", zoned.clone(), Some("2024-02-29T00:00:00+08:00")),
             ("2024-02-29T10:11:10.50+08:00", zoned.clone(), Some("2024-02-29T10:11:10.500+08:00")),
             ("2024-02-29T10:11:12.0005+08:00", zoned.clone(), None),
-            ("2024-02-29T10:11:12Z", zoned, None),
+            // A shift marks a clock time with `Z`.
+            ("2024-02-29T10:11:12Z", zoned.clone(), Some("2024-02-29T10:11:12+08:00")),
+            ("2024-02-29T10:11:12+01:00", zoned, None),
             ("10:11:12", Time32(TimeUnit::Second), Some("10:11:12")),
             ("x", Dictionary(Box::new(Int32), Box::new(LargeUtf8)), Some("x")),
         ] {

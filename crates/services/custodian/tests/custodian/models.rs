@@ -13,8 +13,9 @@ use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{Digest, RequestId, Slug};
 use medveil_run::fingerprint;
+use medveil_schema::{Schema, Table};
 use medveil_table::{Hints, Job};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::challenge::audited;
 use crate::common::key;
@@ -84,12 +85,12 @@ pub fn register(world: &World, edit: Option<Edit>) -> (Fingerprint, String) {
     };
     let inputs = [world.home.path().join("data")];
     let found = fingerprint(&inputs, &Default::default(), &study, &job).unwrap();
-    let mut schema = found.schema(&inputs, None, &job).unwrap();
+    let mut files = serde_json::from_str(&found.schema(&inputs, None, &job).unwrap()).unwrap();
     if let Some(edit) = edit {
-        let mut files = serde_json::from_str(&schema).unwrap();
         edit(&mut files);
-        schema = Value::from(files).to_string();
     }
+    bind_dictionary(world, &mut files);
+    let schema = Value::from(files).to_string();
     let fingerprint = Fingerprint {
         root: Digest(found.root),
         count: found.records,
@@ -100,6 +101,16 @@ pub fn register(world: &World, edit: Option<Edit>) -> (Fingerprint, String) {
     let action = DatasetRegister { label, version: 1, fingerprint: fingerprint.clone() };
     world.chain().apply_action(&key(HOSPITAL), action);
     (fingerprint, schema)
+}
+
+/// Adds the steward's answers. A program that wrote no models knew no dictionary either.
+fn bind_dictionary(world: &World, files: &mut [Value]) {
+    for file in files.iter_mut().filter(|file| file.get("model").is_some()) {
+        let dictionary = Schema::from_toml(&fs::read_to_string(world.dictionary()).unwrap());
+        let mut tables = dictionary.unwrap().described_tables().into_iter();
+        let table = tables.find(|table| file["path"] == table.file).unwrap();
+        file["confirmed"] = json!(Table { name: None, layout: table.layout.of_copy(), ..table });
+    }
 }
 
 /// Leaves the ledger and the folder as a custodian does that has inferred another schema.
@@ -181,15 +192,18 @@ fn an_altered_measurement_fails_the_audit() {
 }
 
 #[test]
-fn unknown_columns_are_kept_only_if_the_registration_has_models() {
-    let kept = |edit: Edit| {
-        let world = study(CURRENT);
-        register_and_store(&world, edit);
-        let request = release(&world);
-        passes(&world, request, 20);
-        values(&world, request, "visits.csv", "arm").len()
-    };
-    assert_eq!((kept(WITHOUT_MODELS), kept(|_| ())), (0, 3));
+fn a_registration_without_models_waits_until_its_columns_are_confirmed() {
+    let world = World { has_steward: false, ..study(CURRENT) };
+    fs::remove_file(world.dictionary()).unwrap();
+    register_and_store(&world, WITHOUT_MODELS);
+    let request = crate::classes::request(&world, DataClass::ALL, ConsentMode::Required);
+    world.keeper().turn().unwrap();
+    assert!(world.posted(request).is_none());
+
+    world.confirm().unwrap();
+    crate::holders::turns(&world);
+    passes(&world, request, 20);
+    assert_eq!(values(&world, request, "visits.csv", "arm").len(), 3);
 }
 
 /// Patients of 56 to 89 years. `x7` repeats the age, and those over 77 are seen again at over 90.
@@ -224,7 +238,7 @@ fn the_steward_s_answers_reach_a_release() {
     let folder = world.settings().plans.join("schemas");
     fs::create_dir_all(&folder).unwrap();
     let answers = "version = 1\n[[table]]\nfile = 'people.csv'\ncolumns = [
-        { name = 'x7', type = 'number', reviewed = true },
+        { name = 'x7', type = 'number', reviewed = true, overruled = 'a score' },
         { name = 'qrs', type = 'number', remove = true, reviewed = true },
     ]";
     fs::write(folder.join(format!("{LABEL}.toml")), answers).unwrap();

@@ -38,7 +38,10 @@ fn hospital(plan: &str) -> World {
     }
     let files = [("people", people), ("visits", visits), ("orders", orders), ("results", results)];
     let files = files.map(|(name, text)| (format!("{name}.csv"), text));
-    World::new(1).holding(files, builtin::text(plan).unwrap()).consenting(1..=30)
+    let mut world = World::new(1).holding(files, builtin::text(plan).unwrap());
+    // A column with a stray identifier can only be confirmed with its cells cleaned.
+    world.answers.push(("visits.arm", "screen"));
+    world.consenting(1..=30)
 }
 
 fn record_number(number: u8) -> String {

@@ -130,6 +130,11 @@ fn absent_when_mapped(files: &[(&str, &str)], person_rule: &str) -> Vec<u8> {
     fs::create_dir(&mappings).unwrap();
     fs::write(mappings.join(format!("{LABEL}.toml")), mapping).unwrap();
     record(&world, &row("P0001", "objection", 0));
+
+    // The steward reviews the mapped tables in the node's copy.
+    world.keeper().turn().unwrap();
+    let mapped = world.settings().folder.join(format!("sources/{LABEL}/1"));
+    world.confirm_tables(&world.plan, mapped).unwrap();
     absent(&world, release(&world, ConsentMode::OptOut), 1)
 }
 

@@ -29,9 +29,15 @@ use crate::world::*;
 /// A clinic whose columns are confirmed.
 fn clinic() -> World {
     let world = unconfirmed_clinic();
-    world.confirm().unwrap();
+    confirm(&world);
     world.keeper().turn().unwrap();
     world
+}
+
+/// Confirms the export for the built-in plans. The world's own plan needs no dictionary.
+fn confirm(world: &World) {
+    let plan = builtin::find("research-cohort").unwrap().plan();
+    world.confirm_tables(&plan, world.home.path().join("data")).unwrap();
 }
 
 /// One visit of each of 120 patients.
@@ -265,7 +271,7 @@ fn new_data_wait_for_the_dictionary_but_a_deletion_list_does_not() {
     assert_eq!((versions(2), list(&world, request).unwrap().len()), (versions(1), 1));
     assert_eq!(world.keeper().backlog().unwrap().unconfirmed, [world.dataset].into());
 
-    world.confirm().unwrap();
+    confirm(&world);
     turns(&world);
     assert!(versions(3) > versions(2));
 }

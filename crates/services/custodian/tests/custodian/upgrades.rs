@@ -80,18 +80,19 @@ fn a_stored_registration_goes_on_and_its_next_version_keeps_all_pseudonyms_and_s
             file["model"]["columns"][1]["space"] = json!("first-guess");
         }
     };
-    for edit in [WITHOUT_MODELS, with_two_models] {
+    // The steward's dictionary gives a registration without models a new version.
+    for (edit, version) in [(WITHOUT_MODELS, 2), (with_two_models, 1)] {
         let world = study(&secret_shifts("hipaa-limited-data-set"));
         world.chain().adopt_newest_rules();
         register_and_store(&world, edit);
         let request = release(&world);
-        assert_eq!(registered_version(&world), 1);
+        assert_eq!(registered_version(&world), version);
         let first = visits(&world, request, 1);
 
         add_visit(&world, request, "V000900");
         world.keeper().turn().unwrap();
         let second = visits(&world, request, 2);
-        assert_eq!((registered_version(&world), first.len(), second.len()), (2, 60, 61));
+        assert_eq!((registered_version(&world), first.len(), second.len()), (version + 1, 60, 61));
         assert!(first.is_subset(&second), "{first:?} {second:?}");
         assert_eq!(audited(&world, request, 60).findings, []);
     }

@@ -13,6 +13,7 @@ use serde_json::json;
 use crate::challenge::audited;
 use crate::cheat::cheated;
 use crate::dictionaries::{Export, PLAN, file, job, listed_classes, released};
+use crate::world::World;
 
 const PATIENT: &str = "name = 'patient_id', type = 'code', kind = 'patient-id', key = 'patient'";
 
@@ -81,7 +82,8 @@ fn assert_shows(text: &str, shown: &[&str], hidden: &[&str]) {
 }
 
 fn release_text(export: &Export, plan: &str, granted: &[DataClass]) -> String {
-    json!(released(&export.hospital_under(plan), export, granted)).to_string()
+    let world = World { has_steward: false, ..export.hospital_under(plan) };
+    json!(released(&world, export, granted)).to_string()
 }
 
 /// The values that a query at the hospital reads for a variable, or why it reads none.
@@ -262,7 +264,7 @@ fn a_patient_who_is_not_one_cell_is_refused_with_the_cause() {
              columns = [{{ name = 'key', type = 'code' }}, {{ {PATIENT}, {setting} }}]"
         );
         let export = Export { files: vec![table], dictionary: Schema::from_toml(&text).unwrap() };
-        let world = export.hospital();
+        let world = World { has_steward: false, ..export.hospital() };
         assert_eq!(world.keeper().turn().unwrap().faulty.len(), 1);
         let settings = world.settings();
         let checked = check_numbers(&settings, &settings.datasets[0], &Default::default());

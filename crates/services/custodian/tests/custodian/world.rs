@@ -184,6 +184,15 @@ impl Interrupt for Hook {
 /// The hospital's custodian.
 pub type Keeper = Custodian<Book, Safe, Hook>;
 
+/// Adds a file, or all files below a folder.
+fn read_all(path: PathBuf, contents: &mut BTreeMap<PathBuf, Vec<u8>>) {
+    if let Ok(entries) = std::fs::read_dir(&path) {
+        entries.flatten().for_each(|entry| read_all(entry.path(), contents));
+    } else if let Ok(bytes) = std::fs::read(&path) {
+        contents.insert(path, bytes);
+    }
+}
+
 /// The state of a test.
 pub struct World {
     pub home: tempfile::TempDir,
@@ -196,6 +205,10 @@ pub struct World {
     /// Whether the steward [confirms](World::confirm) each export before the custodian starts, if
     /// the plan has general rules. A plan that names its columns needs no dictionary.
     pub has_steward: bool,
+    /// The steward's choices for single columns, by their ids.
+    pub answers: Vec<(&'static str, &'static str)>,
+    /// The export and the dictionary after the last review.
+    pub reviewed: RefCell<BTreeMap<PathBuf, Vec<u8>>>,
     /// The handles by the numbers of the patients, counted from 1.
     pub handles: BTreeMap<u8, AccountId>,
     pub consents: BTreeMap<u8, ConsentId>,
@@ -280,6 +293,8 @@ impl World {
             plan,
             known: None,
             has_steward: true,
+            answers: Vec::new(),
+            reviewed: RefCell::default(),
             handles: BTreeMap::new(),
             consents: BTreeMap::new(),
         }
@@ -333,15 +348,24 @@ impl World {
         }
     }
 
+    pub fn dictionary(&self) -> PathBuf {
+        self.home.path().join(format!("plans/schemas/{LABEL}.toml"))
+    }
+
     /// Confirms all that is proposed for the export, and keeps the open columns. Answers in the
     /// dictionary stay. Returns `None` if the export cannot be reviewed.
     pub fn confirm(&self) -> Option<()> {
-        let file = self.home.path().join(format!("plans/schemas/{LABEL}.toml"));
+        self.confirm_tables(&self.plan, self.home.path().join("data"))
+    }
+
+    /// The same for another plan, or for other tables than those of the export.
+    pub fn confirm_tables(&self, plan: &Plan, tables: PathBuf) -> Option<()> {
+        let file = self.dictionary();
         let given = std::fs::read_to_string(&file).ok();
         let schema = given.map(|text| medveil_schema::Schema::from_toml(&text)).transpose().ok()?;
-        let plan = Plan::from_json(&self.plan.to_json().to_string()).unwrap();
+        let plan = Plan::from_json(&plan.to_json().to_string()).unwrap();
         let run = Run::new(plan, RunOptions { schema, ..RunOptions::default() }).unwrap();
-        let inputs = [self.home.path().join("data")];
+        let inputs = [tables];
         let job = Job {
             threads: NonZeroUsize::MIN,
             memory: 64 << 20,
@@ -355,12 +379,15 @@ impl World {
             return Some(());
         }
 
-        let (mut edit, keep) = (sheet.edit("Lin").unwrap(), Choice::from_name("keep").unwrap());
+        let mut edit = sheet.edit("Lin").unwrap();
         for table in &sheet.tables {
             edit.confirm_table(&table.name).ok()?;
         }
         for entry in sheet.entries() {
-            edit.confirm(&entry.id, entry.needs_answer.then_some(keep).as_slice()).ok()?;
+            let answer = self.answers.iter().find(|(id, _)| *id == entry.id).map(|(_, it)| *it);
+            let answer = answer.or(entry.needs_answer.then_some("keep"));
+            let choice = answer.map(|name| Choice::from_name(name).unwrap());
+            edit.confirm(&entry.id, choice.as_slice()).ok()?;
         }
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
         std::fs::write(file, edit.finish().ok()?.to_toml()).unwrap();
@@ -403,10 +430,24 @@ impl World {
         let needs_dictionary =
             self.plan.head.unmatched == Unmatched::Keep || self.plan.rules.iter().any(is_general);
         if self.has_steward && needs_dictionary && !is_mapped {
-            // A broken export is for the custodian to refuse.
-            self.confirm();
+            self.confirm_changes();
         }
         Custodian::open_with(self.settings(), book, self.safe.clone(), hook).unwrap()
+    }
+
+    /// A review takes as long as a release, so it is not repeated for the same files.
+    fn confirm_changes(&self) {
+        let state = || {
+            let mut contents = BTreeMap::new();
+            read_all(self.home.path().join("data"), &mut contents);
+            read_all(self.dictionary(), &mut contents);
+            contents
+        };
+        if *self.reviewed.borrow() != state() {
+            // A broken export is for the custodian to refuse.
+            self.confirm();
+            self.reviewed.replace(state());
+        }
     }
 
     pub fn chain(&self) -> std::cell::RefMut<'_, Chain> {

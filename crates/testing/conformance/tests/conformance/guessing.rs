@@ -63,6 +63,12 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ("deid/table/src/local/check.rs", "for_header", NO_MODEL),
     ("deid/run/src/identity/tables.rs", "subject_of for_header", NO_MODEL),
     ("deid/run/src/study_record/plain_keys.rs", "subject_of", "continues studies without a schema"),
+    ("deid/run/src/losses/names.rs", "TableScanner", "judges a lost table that has no entry"),
+    (
+        "services/custodian/src/credential_doubts.rs",
+        "has_word",
+        "finds further signs of doubt, which can only withhold more",
+    ),
     ("deid/run/src/anonymize.rs", "subject_of", NO_MODEL),
 ];
 
