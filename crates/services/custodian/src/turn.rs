@@ -193,8 +193,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 // After a crash, the end of the grant must not replace the reason that caused it.
                 let is_explained = job.kind == JobKind::Release
                     && self.grant_failed_recently(Progress::of(&job)?.request)?;
-                // All holds share one name, and one of them may have followed another.
-                let mut is_new = job.waits.as_ref() != Some(&name);
+                // The backlog must know this hold, since it is a duty of the steward.
+                let waits = if reason.code() == UNCONFIRMED { UNCONFIRMED } else { &name };
+                // All other holds share one name, and one of them may have followed another.
+                let mut is_new = job.waits.as_deref() != Some(waits);
                 if matches!(reason, Reason::Held { .. }) {
                     is_new |= told.as_deref() != Some(reason.code()) && self.may_act()?;
                     self.stops.causes.insert((job.kind, id, version), reason.code().to_owned());
@@ -204,7 +206,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     self.record(&job, &reason)?;
                 }
                 if reason.may_pass() {
-                    job.waits = Some(name.clone());
+                    job.waits = Some(waits.to_owned());
                     self.turn.waiting.push((job.kind, id, version, name));
                 } else {
                     if job.kind == JobKind::Release {

@@ -60,10 +60,8 @@ fn deid_without(home: &Home, input: &str, losses: &[&str]) -> Said {
     let deid = format!("deid {input} --plan dicom-basic --key my.key --out out --overwrite");
     let stop = run(home, &deid, 2).stderr;
     let review = format!("review {input} --plan dicom-basic --schema d.toml");
-    for loss in losses {
-        assert!(stop.contains(loss), "{stop}");
-        run(home, &format!("{review} --by Lin --accept-loss {loss}"), 0);
-    }
+    assert!(losses.iter().all(|loss| stop.contains(loss)), "{stop}");
+    run(home, &format!("{review} --by Lin --accept-loss {}", losses.join(" --accept-loss ")), 0);
     run(home, &format!("{deid} --schema d.toml"), 0)
 }
 

@@ -171,7 +171,7 @@ fn the_patient_column_of_a_new_dataset_comes_from_the_table_with_most_patients()
 
 #[test]
 fn a_changed_schema_is_registered_and_a_misspelt_one_is_refused() {
-    let world = hospital(PLAN);
+    let world = World { has_steward: false, ..hospital(PLAN) };
     world.keeper().turn().unwrap();
     confirm(&world, "[[table]]\nfile = 'visits.csv'\ncolumns = [{ name = 'arm', type = 'code' }]");
     world.keeper().turn().unwrap();

@@ -89,7 +89,7 @@ fn a_closing_day_stays_removed_when_few_patients_are_left_on_it() {
 }
 
 #[test]
-fn a_duration_that_is_new_in_a_later_export_is_emptied() {
+fn a_duration_that_is_new_in_a_later_export_holds_the_delivery_until_it_is_removed() {
     let days = |day: u32| if day <= 3 { 672 - day } else { 700 + day * day % 97 * 9 };
     let exit = |day| Date::new(2023, 3, day as u8).unwrap().shifted(days(day) as i32).unwrap();
     let weeks = |day| days(day) / 7;
@@ -100,9 +100,16 @@ fn a_duration_that_is_new_in_a_later_export_is_emptied() {
     ] {
         let (alone, first_project) = project(later.clone());
         assert_eq!(removed(&alone, first_project, 1), 0);
-        let (world, project) = project(first);
+        let (mut world, project) = project(first);
         deliver(&world, project, &later);
-        assert_eq!(removed(&world, project, 2), usize::from(PATIENTS));
+        let held = world.posted(project).unwrap();
+        assert_eq!(held.value.figures.dataset_version, 1, "{later}");
+
+        fs::remove_file(world.dictionary()).unwrap();
+        world.answers.extend([("visits.zq", "remove"), ("visits.fu_days", "remove")]);
+        deliver(&world, project, &later);
+        let rows = world.released(project, held.version + 1);
+        assert!(rows.len() == usize::from(PATIENTS) && rows.iter().all(|row| row[2].is_empty()));
         passes(&world, project, PATIENTS.into());
     }
 }
@@ -128,6 +135,10 @@ fn a_renamed_column_keeps_what_was_removed_from_it() {
         let (world, project) = project(first);
         deliver(&world, project, &later);
         assert_eq!(removed(&world, project, 2), count);
+
+        // The new name is no longer new in the next delivery.
+        deliver(&world, project, &later.replace("2023-03-28", "2023-03-27"));
+        assert_eq!(removed(&world, project, 3), count);
     }
 }
 
