@@ -41,9 +41,6 @@ struct Delivered {
     days: Vec<String>,
     /// Whether the check of the release or the dictionary has emptied it.
     is_emptied: bool,
-    /// Whether it was emptied although the steward had confirmed it.
-    #[serde(default)]
-    needs_reason: bool,
     is_number: bool,
     /// Whether that check has found it to be a duration to or from a common day.
     #[serde(default)]
@@ -72,7 +69,6 @@ impl Removals {
                 name: column.name.clone(),
                 days: days.get(&column.name).into_iter().flatten().map(|it| it.to_iso()).collect(),
                 is_emptied: column.remove || emptied.contains(column.name.as_str()),
-                needs_reason: column.reviewed && emptied.contains(column.name.as_str()),
                 is_number: column.value_type == ValueType::Number,
                 is_duration: emptied.contains(&*column.name) && durations.contains(&column.name),
             });
@@ -91,7 +87,9 @@ impl Removals {
             let own = tables()
                 .filter(|(path, _)| **path == file.path || is_new_file && !paths.contains(path));
             let delivered: Vec<&Delivered> = own.flat_map(|(_, columns)| columns).collect();
-            let had_common_days = delivered.iter().any(|it| it.has_common_days());
+            // The dictionary does not tell why it removes a number, so that may be a duration too.
+            let had_common_days =
+                delivered.iter().any(|it| it.has_common_days() || it.is_emptied && it.is_number);
             let mut own = Recalled::default();
             for column in columns(file) {
                 let is_number = column.value_type == ValueType::Number;
@@ -112,7 +110,7 @@ impl Removals {
     }
 
     /// Removes from a later version of the dataset what these deliveries, oldest first, have
-    /// removed. A column that the steward has reviewed under its old name is not emptied.
+    /// removed. A column that the steward has reviewed is not emptied.
     pub(crate) fn repeat(earlier: &[Removals], files: &mut [SchemaFile], to: &mut Amendments) {
         let forerunners = |file, column| all_forerunners(earlier, file, column);
         let all = || files.iter().flat_map(|file| columns(file).iter().map(move |it| (file, it)));
@@ -126,13 +124,10 @@ impl Removals {
             // Under another name, only a number is taken for the duration that it may be.
             let is_number = column.value_type == ValueType::Number;
             let was_emptied = forerunners(file, column).any(|(earlier, is_renamed)| {
-                // Whoever confirms a new name is not shown what it continues.
-                let needs_reason = is_renamed || earlier.needs_reason;
-                let is_kept = if needs_reason { column.is_overruled() } else { column.reviewed };
-                earlier.is_emptied && !is_kept && (!is_renamed || earlier.is_number && is_number)
+                earlier.is_emptied && (!is_renamed || earlier.is_number && is_number)
             });
             let mut model = column.clone();
-            if was_emptied && !column.remove && column.key.is_none() {
+            if was_emptied && !column.remove && !column.reviewed && column.key.is_none() {
                 let (file, column) = (&file.path, &column.name);
                 tracing::info!(file, column, "emptied, as in the project's earlier deliveries");
                 model.remove = true;

@@ -97,6 +97,7 @@ fn a_duration_that_is_new_in_a_later_export_holds_the_delivery_until_it_is_remov
         (exits(20), table("zq,exit_date", |day| format!("{},{}", weeks(day), exit(day).to_iso()))),
         (durations(20), table("zq,fu_days", |day| format!("{},{}", weeks(day), days(day)))),
         (exits(20), table("zq", |day| weeks(day).to_string())),
+        (durations(20), durations(3).replace("fu_days", "zq")),
     ] {
         let (alone, first_project) = project(later.clone());
         assert_eq!(removed(&alone, first_project, 1), 0);
@@ -128,18 +129,9 @@ fn the_rounds_of_a_survey_are_removed_beside_a_registered_common_day() {
 
 #[test]
 fn a_renamed_column_keeps_what_was_removed_from_it() {
-    for (first, later, count) in [
-        (exits(20), exits(3).replace("exit_date", "last_date"), 3),
-        (durations(20), durations(3).replace("fu_days", "followup_days"), PATIENTS.into()),
-    ] {
-        let (world, project) = project(first);
-        deliver(&world, project, &later);
-        assert_eq!(removed(&world, project, 2), count);
-
-        // The new name is no longer new in the next delivery.
-        deliver(&world, project, &later.replace("2023-03-28", "2023-03-27"));
-        assert_eq!(removed(&world, project, 3), count);
-    }
+    let (world, project) = project(exits(20));
+    deliver(&world, project, &exits(3).replace("exit_date", "last_date"));
+    assert_eq!(removed(&world, project, 2), 3);
 }
 
 #[test]
