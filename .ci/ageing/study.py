@@ -30,7 +30,9 @@ class Study:
 
         (consortium.folder / "source").mkdir()
         self.export(FIRST_PATIENTS)
-        consortium.run("review source --schema columns.toml --by Lin --set unanswered=remove --confirm all")
+        consortium.run(
+            "review source --schema columns.toml --by Lin --set unanswered=remove --confirm all"
+        )
         consortium.run(f"dataset add source --schema columns.toml --label records --dir {OWNER}")
         consortium.run(f"consent import consents.csv {FORM}")
         consortium.run(

@@ -23,6 +23,10 @@ def keeping(rule=""):
     return medveil.Plan.from_text(f"plan = {{ {head} }}\nrule = [{rule}]")
 
 
+def rule_for(column, action):
+    return f'{{ match = {{ column = "{column}" }}, action = "{action}" }}'
+
+
 def released(plan, data, **options):
     return pyarrow.table(plan.apply(data, **options).table).to_pydict()
 
@@ -48,7 +52,10 @@ def test_the_year_is_that_of_the_columns_zone(given, zone):
 def test_a_shift_across_summer_time_gives_the_day_of_a_plain_date(given, key, zone):
     day = datetime.date(1988, 7, 1)
     dates = {"a_date": day, "b_date": pandas.Timestamp(day, tz=zone)}
-    found = released(PLANS["noisy"], given(pandas.DataFrame({"patient_id": IDS, **dates})), key=key)
+    # A day that all patients share stays out of a draft, so the rules name each column.
+    actions = {"patient_id": "pseudonymize", "a_date": "shift-date", "b_date": "shift-date"}
+    plan = keeping(", ".join(rule_for(name, action) for name, action in actions.items()))
+    found = released(plan, given(pandas.DataFrame({"patient_id": IDS, **dates})), key=key)
     assert [time.date() for time in found["b_date"]] == found["a_date"]
     assert len({time.utcoffset() for time in found["b_date"]}) == 2
 
@@ -96,7 +103,7 @@ def test_bins_of_pandas_are_their_labels():
 def test_uuids_enums_and_intervals_of_duckdb_are_values(given):
     token = str(uuid.UUID(int=7**45))
     columns = f"UUID '{token}' id, 'b'::ENUM('a', 'b') arm, INTERVAL '1 month 2 days' wait"
-    found = released(keeping(), given(duckdb.sql(f"SELECT {columns}")))
+    found = released(keeping(rule_for("id", "keep")), given(duckdb.sql(f"SELECT {columns}")))
     assert found == {"id": [token], "arm": ["b"], "wait": [datetime.timedelta(32)]}
 
 
