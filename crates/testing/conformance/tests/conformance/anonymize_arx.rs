@@ -93,7 +93,8 @@ fn digest(table: &Table, outcome: &Outcome) -> String {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().join("out.csv");
     let recoding = &outcome.solution.as_ref().unwrap().recoding;
-    with_job(|job| table.write(recoding, &out, false, job)).unwrap();
+    let (_, file) = with_job(|job| table.write(recoding, &out, false, job)).unwrap();
+    medveil_run::SideFile::publish(&[file]).unwrap();
     let text = std::fs::read_to_string(&out).unwrap().replace("\r\n", "\n");
     hex::encode(Sha256::digest(text))
 }
