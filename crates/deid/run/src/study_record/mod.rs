@@ -181,7 +181,7 @@ impl StudyRecord {
 
     /// Adds what `--earlier` and a repeated run need beyond the schema.
     pub(crate) fn add_to_receipt(&self, request: &Request<'_>, utility: &mut Value, first: &str) {
-        self.start.add_to_receipt(request.study, utility, first);
+        self.start.add_to_receipt(request, utility, first);
         let followed = self.followed();
         if !followed.digits.is_empty() {
             utility[first][DIGITS_KEY] = json!(followed.digits);

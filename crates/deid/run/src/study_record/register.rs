@@ -82,12 +82,16 @@ impl StartingState {
     }
 
     /// Notes in a receipt's entries which register a repeated run needs, if any.
-    pub(super) fn add_to_receipt(&self, study: &Study, utility: &mut Value, first: &str) {
+    pub(super) fn add_to_receipt(&self, request: &Request<'_>, utility: &mut Value, first: &str) {
+        let study = request.study;
         // The shifts of groups depend on who was delivered before.
         let has_groups = study.extract().is_some_and(|all| all.index().shift_owners().is_some());
         if self.has_labels || self.has_risk || has_groups && self.deliveries > 0 {
             let entry = json!({ "number": self.deliveries + 1, "follows": self.register.id() });
             utility[first][DELIVERY] = entry;
+        } else if request.plan.needs().max_waiting().is_some() {
+            // Patients wait only in a delivery, so even the first must be repeated as one.
+            utility[first][DELIVERY] = json!({ "number": 1 });
         }
         if let Some(exclusion) = study.refusers().exclusion() {
             utility[first][EXCLUDES] = Sealed::new(study, exclusion).id().into();
@@ -144,7 +148,11 @@ pub(crate) fn for_repetition(
     let has_exclusion = !matches!(exclusion, Some(None));
     let study = study.without(exclusion.flatten().map(Refusers::new).unwrap_or_default());
 
-    let Some(id) = entry(receipt)["follows"].as_str() else { return (study, has_exclusion) };
+    let delivery = entry(receipt);
+    let Some(id) = delivery["follows"].as_str() else {
+        let empty_register = delivery.is_object().then(Sealed::default);
+        return (study.with_register(empty_register), has_exclusion);
+    };
     if let Some(register) = read(id) {
         return (study.with_register(Some(register)), has_exclusion);
     }

@@ -56,7 +56,7 @@ impl Hospital {
         all
     }
 
-    fn verifies(&self, name: &str) -> bool {
+    pub(crate) fn verifies(&self, name: &str) -> bool {
         let key = &key_file::read(&self.path("key")).unwrap();
         let inputs = &[self.path(&format!("{name}.in"))];
         let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };

@@ -157,6 +157,7 @@ fn each_way_out_of_a_conflict_meets_the_needs() {
         hospital.serve("a", &files, &format!("{setting}\n{}", list(width))).unwrap();
         let labels = hospital.labels("a", 2);
         assert!(labels.len() == released && smallest_class(&labels) >= 5);
+        assert!(hospital.verifies("a"), "the release with `{setting}` is honest");
         for (patient, own) in labels {
             let low = (30 + draw(patient, 1, 60)) / width * width;
             assert_eq!(own, [sex(patient).to_owned(), (low + width / 2).to_string()]);
