@@ -24,6 +24,7 @@ impl Folder {
         card: &Card,
         genesis: &Genesis,
         tls: Option<&Tls>,
+        behind_proxy: bool,
         members: &BTreeMap<OrganisationId, Address>,
     ) -> Result<(), Refusal> {
         let path = self.settings_file();
@@ -43,6 +44,7 @@ impl Folder {
             custodian,
             listen: listen(Some(&seat.address)),
             http: listen(http_address(&seat.address).as_ref()),
+            behind_proxy,
             members,
         };
         let settings = settings_text(&first, tls, &path)?;

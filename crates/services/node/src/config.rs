@@ -67,10 +67,12 @@ pub struct Settings {
     pub listen: SocketAddr,
     /// The address on which it answers HTTP requests.
     pub http: SocketAddr,
-    /// The certificate for HTTP requests from other machines. Without it, the answers are not
-    /// encrypted.
+    /// The certificate for HTTP requests from other machines.
     #[serde(default)]
     pub tls: Option<Tls>,
+    /// Whether people reach `http` through a proxy that adds TLS.
+    #[serde(default)]
+    pub behind_proxy: bool,
     /// Read access to the ledger over HTTP. Without this section, readers must sign in.
     #[serde(default)]
     pub api: Api,
@@ -310,6 +312,11 @@ impl Settings {
     pub fn parse(text: &str, path: &str) -> Result<Self, Refusal> {
         parse_toml(text, path)
     }
+
+    /// Whether sessions and patients' pages would cross the network in plain text.
+    pub fn exposes_plain_http(&self) -> bool {
+        !self.http.ip().is_loopback() && self.tls.is_none() && !self.behind_proxy
+    }
 }
 
 /// Reads a file that an operator may have edited, in any encoding.
@@ -334,6 +341,8 @@ pub struct First<'a> {
     pub listen: SocketAddr,
     /// The address on which it answers HTTP requests.
     pub http: SocketAddr,
+    /// See [`Settings::behind_proxy`].
+    pub behind_proxy: bool,
     /// See [`Settings::members`].
     pub members: &'a BTreeMap<OrganisationId, Address>,
 }
@@ -341,7 +350,8 @@ pub struct First<'a> {
 impl First<'_> {
     /// The text of the file.
     pub fn to_toml(&self) -> String {
-        let Self { organisation, name, key, custodian, listen, http, members } = self;
+        let Self { organisation, name, key, custodian, listen, http, behind_proxy, members } = self;
+        let proxy = if *behind_proxy { "behind-proxy = true" } else { "# behind-proxy = false" };
         let members: String = members
             .iter()
             .filter(|(member, _)| *member != organisation)
@@ -372,10 +382,11 @@ custodian = "{custodian}"
 listen = "{listen}"
 
 # Where people and programs ask this node. The other members' nodes send shards here, too.
-# Without a certificate (below) it has no encryption: put it behind your own proxy.
+# An address that other machines reach needs a certificate (below), or a proxy that adds TLS.
 # 人员和程序访问节点的地址，其他成员的节点也向此地址发送分片。
-# 未配置证书（见下）时不加密：请置于自己的反向代理之后。
+# 其他主机可访问的地址须配置证书（见下），或置于提供 TLS 的反向代理之后。
 http = "{http}"
+{proxy}
 
 # The readers of the ledger at `http`.
 # With `open = false`, local programs that can read data/operator.token read everything.
@@ -522,6 +533,7 @@ mod tests {
             custodian: SigningKey::ed25519([2; 32]).public(),
             listen: "0.0.0.0:7001".parse().unwrap(),
             http: "127.0.0.1:8080".parse().unwrap(),
+            behind_proxy: false,
             members: &BTreeMap::from([(
                 OrganisationId::new("hospital-2").unwrap(),
                 "10.0.0.2:8080".parse().unwrap(),
@@ -538,6 +550,16 @@ mod tests {
     fn a_stored_file_may_have_the_line_on_source_addresses() {
         let stored = format!("any-source-address = true\n{}", first());
         assert_eq!(parse(&stored).unwrap().listen, parse(&first()).unwrap().listen);
+    }
+
+    #[test]
+    fn an_address_that_other_machines_reach_needs_a_certificate_or_a_proxy() {
+        let is_exposed = |text: &str| parse(text).unwrap().exposes_plain_http();
+        let remote = first().replace("127.0.0.1:8080", "0.0.0.0:8080");
+        assert!(!is_exposed(&first()));
+        assert!(is_exposed(&remote));
+        assert!(!is_exposed(&format!("behind-proxy = true\n{remote}")));
+        assert!(!is_exposed(&format!("{remote}\n[tls]\ncertificate = 'a.crt'\nkey = 'a.key'")));
     }
 
     #[test]

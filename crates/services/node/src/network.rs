@@ -506,6 +506,7 @@ impl Keys {
             custodian: Self::public(&self.custodian),
             listen: listen(member.address.as_ref()),
             http: member.http,
+            behind_proxy: member.behind_proxy,
             members,
         };
         let path = folder.settings_file();
@@ -673,6 +674,16 @@ min-validators = 3
         Members::parse(&secured).unwrap().create(&out, NOW).unwrap();
         let settings = Folder::new(out.join("hospital-1")).settings().unwrap();
         assert_eq!(settings.tls, Some(Tls { certificate: "a.crt".into(), key: "a.key".into() }));
+    }
+
+    #[test]
+    fn the_folder_of_a_member_behind_a_proxy_says_so() {
+        let list = LIST.replace("127.0.0.1:8081\"", "10.0.0.1:8081\"\nbehind-proxy = true");
+        let parent = tempfile::tempdir().unwrap();
+        let out = parent.path().join("network");
+        Members::parse(&list).unwrap().create(&out, NOW).unwrap();
+        assert!(Folder::new(out.join("hospital-1")).settings().unwrap().behind_proxy);
+        assert!(!Folder::new(out.join("hospital-2")).settings().unwrap().behind_proxy);
     }
 
     #[test]

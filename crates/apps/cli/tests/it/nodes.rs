@@ -104,6 +104,16 @@ fn a_node_that_must_not_start_says_why() {
 }
 
 #[test]
+fn a_node_does_not_start_with_plain_http_for_other_machines() {
+    let network = Network::new(1);
+    let dir = network.dir(0);
+    let run = ["node", "run", "--stop-with-parent", "--dir", &dir, "--http", "0.0.0.0:0"];
+    let said = network.home.run(&run);
+    assert_eq!(said.code, Some(2), "{}", said.stderr);
+    assert!(said.stderr.contains("behind-proxy"), "{}", said.stderr);
+}
+
+#[test]
 fn commands_ask_over_tls_where_the_node_has_a_certificate() {
     let mut network = Network::new(1);
     let place =

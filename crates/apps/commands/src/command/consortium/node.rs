@@ -194,6 +194,15 @@ pub(super) fn run_node(args: &RunNodeArgs, console: &Console) -> Result<(), Fail
     }
     let mut opened = Folder::new(&args.dir).open(clock::now_ms()).map_err(refuse)?;
     opened.settings.http = args.http.unwrap_or(opened.settings.http);
+    if opened.settings.exposes_plain_http() {
+        return Err(Failure::unusable(console.text(
+            "other machines would reach this node without encryption: name a certificate under \
+             [tls] in node.toml; or, if a proxy adds TLS, add `behind-proxy = true` as the first \
+             line of that file",
+            "其他主机将以明文访问此节点：请在 node.toml 的 [tls] 中指定证书；\
+             若已由反向代理提供 TLS，请在该文件首行添加 `behind-proxy = true`",
+        )));
+    }
     logging::start(&opened.settings.log)?;
     // The certificate and the address are checked before the node starts. So a fault is reported at
     // once.

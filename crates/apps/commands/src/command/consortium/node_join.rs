@@ -80,7 +80,7 @@ pub(super) fn run(args: &JoinArgs, console: &Console) -> Result<(), Failure> {
         None => open_custodian(args, &card, custodian, console)?,
     }
     let members = args.member.iter().cloned().collect();
-    folder.join(&card, &genesis, tls.as_ref(), &members).map_err(refuse)?;
+    folder.join(&card, &genesis, tls.as_ref(), args.behind_proxy, &members).map_err(refuse)?;
     let scheme = if tls.is_some() { "https" } else { "http" };
     let url = format!("{scheme}://{}", output::text(http_address(&seat.address)));
     let (name, chain, id) = (card.organisation, genesis.chain, genesis.chain_id());
