@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_errors::{io_error, message};
 use medveil_platform::private::StagedFile;
-use medveil_platform::sharing;
+use medveil_platform::{paths, sharing};
 use medveil_scratch::Spooled;
 
 use crate::commit::{self, Kind, Move, Version};
@@ -112,7 +112,21 @@ impl SideFile {
 
     /// Publishes the files of a run that writes no folder. Its main output comes last.
     pub fn publish(files: &[SideFile]) -> Result<(), StageError> {
+        for (at, file) in files.iter().enumerate() {
+            file.check_apart(files[..at].iter().map(SideFile::destination))?;
+        }
         commit::commit(&SideFile::moves(files)?)
+    }
+
+    /// Refuses a destination at or below one of the `others`, since one would replace the other.
+    pub(crate) fn check_apart<'a>(
+        &self,
+        mut others: impl Iterator<Item = &'a Path>,
+    ) -> Result<(), StageError> {
+        if others.any(|other| self.destination.starts_with(other)) {
+            return Err(StageError::Taken { path: paths::display(&self.destination) });
+        }
+        Ok(())
     }
 
     pub(crate) fn destination(&self) -> &Path {
@@ -150,6 +164,23 @@ impl SideFile {
     }
 
     fn error(&self, error: io::Error) -> StageError {
-        StageError::Write { path: medveil_platform::paths::display(&self.destination), error }
+        StageError::Write { path: paths::display(&self.destination), error }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_files_for_one_path_are_refused_and_replace_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("table.csv");
+        std::fs::write(&path, "old").unwrap();
+        let files = ["report", "table"]
+            .map(|text| SideFile::shared(&path, true).unwrap().with_bytes(text).unwrap());
+
+        assert!(matches!(SideFile::publish(&files), Err(StageError::Taken { .. })));
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), "old");
     }
 }

@@ -140,9 +140,7 @@ impl Stage {
     /// Adds a file that appears together with the folder, and outside of it.
     pub fn add(&mut self, file: SideFile) -> Result<(), StageError> {
         let others = self.side_files.iter().map(SideFile::destination);
-        if others.chain([self.destination()]).any(|other| file.destination().starts_with(other)) {
-            return Err(StageError::Taken { path: paths::display(file.destination()) });
-        }
+        file.check_apart(others.chain([self.destination()]))?;
         self.side_files.push(file);
         Ok(())
     }
