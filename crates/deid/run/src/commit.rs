@@ -99,8 +99,9 @@ impl Move {
         {
             sharing::rename(destination, waiting)?;
         }
+        // It may be a relative link, which leads nowhere from the private folder.
         let old = self.in_home(OLD);
-        if old.exists() && !destination.exists() {
+        if old.symlink_metadata().is_ok() && !destination.exists() {
             sharing::rename(&old, destination)?;
         }
         self.sync();
@@ -347,5 +348,18 @@ mod tests {
         write(&run.root.path().join("b/report"), "edited");
         remove_stale(&run.root.path().join("c"));
         run.assert_has([Some("old"), Some("edited"), Some("old"), Some("old")]);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn a_replaced_link_returns_when_the_commit_is_undone() {
+        let run = Run::new();
+        let table = run.root.path().join("a/table");
+        fs::rename(&table, table.with_file_name("target")).unwrap();
+        std::os::unix::fs::symlink("target", &table).unwrap();
+        run.kill_after(3);
+        remove_stale(&run.root.path().join("c"));
+        run.assert_has(BEFORE);
+        assert!(table.is_symlink());
     }
 }
