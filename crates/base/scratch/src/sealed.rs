@@ -59,10 +59,10 @@ impl Storage {
     }
 
     /// Writes into an empty file.
-    pub fn begin(&self, file: File) -> io::Result<NewFile> {
-        let mut file = BufWriter::with_capacity(PAGE, file);
+    pub fn begin(&self, mut file: File) -> io::Result<NewFile> {
+        // The header is not buffered: without it, a killed process's file would read as empty.
         let sealing = self.sealing(&mut file)?;
-        Ok(NewFile { file, sealing })
+        Ok(NewFile { file: BufWriter::with_capacity(PAGE, file), sealing })
     }
 
     /// Writes a whole file.
@@ -332,6 +332,17 @@ mod tests {
             fs::write(&path, &bytes).unwrap();
             assert!(read(&path).is_err() && unseal(bytes).is_err());
         }
+    }
+
+    #[test]
+    fn an_unfinished_file_does_not_read_as_empty() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("copy");
+        let mut file = Storage::Temporary.create(&path).unwrap();
+        file.write_all(b"Ada Brook").unwrap();
+        assert!(read(&path).is_err());
+        file.finish().unwrap();
+        assert_eq!(read(&path).unwrap(), b"Ada Brook");
     }
 
     #[test]
