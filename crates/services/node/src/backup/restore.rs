@@ -12,6 +12,7 @@ use std::{
 };
 
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text_from};
+use medveil_errors::phrase;
 use medveil_ledger::Genesis;
 use medveil_vault::{DataKey, envelope::Envelope};
 
@@ -31,6 +32,10 @@ use crate::{
 
 /// The name of `node.toml` until all else is there, so that half a node cannot be started.
 const PENDING_SETTINGS: &str = "node.toml.partial";
+
+/// Lies in each folder outside the node's until all is there. Such a folder is kept if it has
+/// files, so half of one must not pass for the whole.
+const INCOMPLETE: &str = "restore.partial";
 
 /// What a restore needs besides the backup.
 #[derive(Clone, Copy, Debug, Default)]
@@ -134,10 +139,17 @@ impl Sink for Survey<'_> {
         if links_outside || !stays_within(&entry.name) {
             return Err(damaged(self.backup));
         }
+        let path = self.folder.place(&entry.part, &entry.name);
+        if is_outside_folder(entry) && path.join(INCOMPLETE).exists() {
+            let problem = phrase!(
+                "an interrupted restore has left this folder incomplete; remove it and try again",
+                "上次恢复中断，此文件夹内容不完整；请删除后重试",
+            );
+            return Err(Refusal::file(&path, problem));
+        }
         if matches!(entry.part, Part::Outside(_)) || matches!(entry.kind, Kind::Folder) {
             return Ok(());
         }
-        let path = self.folder.place(&entry.part, &entry.name);
         if path == self.folder.genesis_file() {
             self.genesis = read_text_from(content, MAX_TEXT_BYTES).map_err(fault(self.backup))?;
         }
@@ -147,6 +159,12 @@ impl Sink for Survey<'_> {
 
 fn stays_within(name: &Name) -> bool {
     name.path().components().all(|part| matches!(part, Component::Normal(_)))
+}
+
+/// Whether an entry is a folder that the settings name outside the node's.
+fn is_outside_folder(entry: &Entry) -> bool {
+    matches!((&entry.part, &entry.kind), (Part::Outside(_), Kind::Folder))
+        && entry.name.path().as_os_str().is_empty()
 }
 
 /// Writes the entries to their places.
@@ -167,6 +185,9 @@ impl<'a> Unpacker<'a> {
 
     fn finish(&self) -> Result<(), Refusal> {
         self.databases.iter().try_for_each(|path| database::recover(path))?;
+        for mark in self.written.iter().filter(|path| path.ends_with(INCOMPLETE)) {
+            fs::remove_file(mark).map_err(fault(mark))?;
+        }
         let settings = self.folder.settings_file();
         let pending = self.folder.root().join(PENDING_SETTINGS);
         fs::rename(pending, &settings).map_err(fault(&settings))?;
@@ -211,6 +232,9 @@ impl Sink for Unpacker<'_> {
             return Ok(());
         }
         match &entry.kind {
+            Kind::Folder if is_outside_folder(entry) => {
+                self.write(&path.join(INCOMPLETE), 0o600, &mut io::empty())
+            }
             Kind::Folder => create_private(&path),
             Kind::File { mode } => self.write(&path, *mode, content),
             Kind::Log { mode } => {
@@ -240,4 +264,30 @@ fn write_new(path: &Path, mode: u32, content: &mut dyn Read) -> io::Result<()> {
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::copy(from, to)?;
     File::open(to)?.sync_all()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_that_a_killed_restore_has_left_is_not_kept_as_whole() {
+        let home = tempfile::tempdir().unwrap();
+        let folder = Folder::new(home.path().join("node"));
+        let plans = home.path().join("plans");
+        let part = Part::Outside(Name::new(&plans));
+        let root = Entry { part: part.clone(), name: Name::new(""), kind: Kind::Folder };
+        let settings = Entry::private(Part::Node, Settings::FILE);
+        let mut survey = Survey { backup: home.path(), folder: &folder, genesis: String::new() };
+
+        let mut unpacker = Unpacker::new(&folder, true);
+        for entry in [&settings, &root, &Entry::private(part, "study.toml")] {
+            unpacker.put(entry, &mut io::empty()).unwrap();
+        }
+        assert!(survey.put(&root, &mut io::empty()).is_err());
+
+        unpacker.finish().unwrap();
+        survey.put(&root, &mut io::empty()).unwrap();
+        assert_eq!(plans.read_dir().unwrap().count(), 1);
+    }
 }
