@@ -37,7 +37,7 @@ pub struct Extract {
 }
 
 /// What a study's earlier releases tell of a table.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recalled {
     /// The names of the dates that had days shared by many patients, and of the durations that led
     /// to them. Columns that are gone are left out.

@@ -73,6 +73,7 @@ mod packing;
 mod pipeline;
 mod place;
 mod prepare;
+pub mod recall_file;
 mod receipt_path;
 mod recoding;
 mod record_store;

@@ -10,7 +10,7 @@ use medveil_deid_core::assess::Recipient;
 use medveil_deid_core::decisions::Decisions;
 use medveil_deid_core::delivery::{DeliveryTerms, Exports};
 use medveil_deid_core::detect::Language;
-use medveil_deid_core::extract::Extract;
+use medveil_deid_core::extract::{Extract, Recalled};
 use medveil_deid_core::identity::Crosswalk;
 use medveil_deid_core::known_list::KnownListError;
 use medveil_deid_core::needs::Needs;
@@ -50,6 +50,8 @@ pub struct RunOptions {
     pub needs: Option<Needs>,
     /// Declarations that override schema inference.
     pub schema: Option<Schema>,
+    /// What a node's [earlier deliveries](crate::recall_file) tell the check, by file.
+    pub recalled: BTreeMap<String, Recalled>,
     /// Whether to refuse the run while a question about its columns is open.
     pub require_reviewed: bool,
     /// Whether to refuse a draft, in which a table or a column that leaves is unconfirmed.
@@ -155,6 +157,7 @@ impl Run {
         let unix_seconds = now.timestamp().unsigned_abs();
         let id = options.study.as_deref().unwrap_or(&plan.head.name);
         let declared = Extract::declared(options.schema.unwrap_or_default())
+            .with_recalled(options.recalled)
             .requiring_confirmation(options.require_confirmed);
         let place =
             options.key.clone().map(|key_file| RecordPlace { key_file, trial: options.trial });

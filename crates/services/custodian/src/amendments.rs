@@ -6,21 +6,23 @@
 //! changes that lower no column's protection. So the registration still binds the owner.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::detect::Language;
-use medveil_deid_core::extract::Extract;
+use medveil_deid_core::extract::{Extract, Recalled};
 use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_ledger::{DatasetId, ReleaseId, RequestId};
-use medveil_run::{DatasetError, Request, check_dataset, index_dataset};
+use medveil_run::{DatasetError, Request, check_dataset, index_dataset, recall_file};
 use medveil_schema::{Column, Identifiers, Index, Schema, Table, ValueType};
 use serde::{Deserialize, Serialize};
 
 use crate::changes::file_at;
+use crate::confirmed_schema::dictionary_file;
 use crate::credential_records::this_year;
 use crate::custodian::Custodian;
 use crate::error::JobError;
@@ -223,11 +225,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             settled: &BTreeMap::new(),
         };
         let found = has_tables.then(|| check_dataset(&request, &job));
-        let found = found.transpose().map_err(|error| match error {
-            // No export mends a plan whose `subject` the tables lack.
-            DatasetError::Subject { .. } => Reason::PlanFailed { fault: error.to_string() },
-            _ => unreadable(error),
-        })?;
+        let dictionary = dictionary_file(&self.settings.plans, settings.label);
+        let found = found.transpose().map_err(|error| failed_check(error, &study, &dictionary))?;
         let mut amendments = Amendments::default();
         if let Some(found) = &found {
             for file in &dataset.schema {
@@ -279,6 +278,26 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.amend(delivery, version, dataset, &plan)?;
         }
         Ok(())
+    }
+}
+
+/// The reason for a failed check. The evidence of a dispute may lie in earlier deliveries, so it
+/// is left beside the dictionary for the steward's review.
+fn failed_check(error: DatasetError, study: &Study, dictionary: &Path) -> Reason {
+    match error {
+        // No export mends a plan whose `subject` the tables lack.
+        DatasetError::Subject { .. } => Reason::PlanFailed { fault: error.to_string() },
+        DatasetError::Refused { .. } => {
+            if let Some(extract) = study.extract()
+                && extract.recalled().values().any(|table| *table != Recalled::default())
+                && let Err(error) = recall_file::write(dictionary, extract.recalled())
+            {
+                tracing::warn!(%error, "a review will not show what earlier deliveries dispute");
+            }
+            let dictionary = dictionary.display().to_string();
+            Reason::Disputed { dictionary, fault: error.to_string() }
+        }
+        _ => unreadable(error),
     }
 }
 

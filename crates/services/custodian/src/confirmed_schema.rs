@@ -4,7 +4,7 @@
 //! auditor still knows that it was not made up after a challenge.
 
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use medveil_deid_core::confirmation::Unconfirmed;
 use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
@@ -19,6 +19,9 @@ use crate::reason::Reason;
 
 /// The code under which a release waits for a confirmed dictionary.
 pub(crate) const UNCONFIRMED: &str = "custodian.unconfirmed";
+
+/// The code under which it waits for the answer to evidence against the dictionary.
+pub(crate) const DISPUTED: &str = "custodian.disputed";
 
 /// The dictionary, and a text that changes with the layouts of the live source.
 #[derive(Default)]
@@ -94,9 +97,13 @@ impl ConfirmedSchema {
     }
 }
 
+pub(crate) fn dictionary_file(plans: &Path, label: Slug) -> PathBuf {
+    plans.join(format!("schemas/{label}.toml"))
+}
+
 /// The file as the steward has written it; an empty dictionary if there is none.
 pub(crate) fn read_dictionary(plans: &Path, label: Slug) -> Result<Schema, Reason> {
-    match read_text(&plans.join(format!("schemas/{label}.toml")), MAX_TEXT_BYTES) {
+    match read_text(&dictionary_file(plans, label), MAX_TEXT_BYTES) {
         Ok(text) => Schema::from_toml(&text).map_err(invalid),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Schema::default()),
         Err(error) => Err(invalid(error)),

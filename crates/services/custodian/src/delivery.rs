@@ -46,7 +46,7 @@ pub struct Backlog {
     pub waiting: u64,
     /// Those that it has given up.
     pub failed: u64,
-    /// The datasets whose source dictionary a waiting release needs confirmed.
+    /// The datasets whose source dictionary a waiting release needs confirmed or corrected.
     pub unconfirmed: BTreeSet<DatasetId>,
 }
 
@@ -57,6 +57,14 @@ const WAITING: &[(&str, Text)] = &[
         Text::new(
             "the hospital must confirm the dataset's source dictionary",
             "医院须先确认该数据集的源数据字典",
+        ),
+    ),
+    (
+        crate::confirmed_schema::DISPUTED,
+        Text::new(
+            "the data contradict the dataset's source dictionary; the hospital must answer that \
+             with `medveil review`",
+            "数据与该数据集的源数据字典不符，医院须先用 `medveil review` 处理",
         ),
     ),
     (

@@ -3,6 +3,7 @@
 use medveil_ledger::{DatasetId, Digest};
 use medveil_report::counted;
 
+use crate::confirmed_schema::DISPUTED;
 use crate::selection::refusal::NEEDS;
 
 /// Begins a fault of [`Reason::PlanRefused`] that has its own code.
@@ -50,6 +51,14 @@ pub enum Reason {
     #[error("the source cannot be read: {fault}")]
     Source {
         /// The fault and its place, without a value.
+        fault: String,
+    },
+    /// The data contradict the dataset's source dictionary.
+    #[error("the data contradict the dictionary `{dictionary}`: {fault}")]
+    Disputed {
+        /// The dictionary's file.
+        dictionary: String,
+        /// The columns, the evidence and the remedy, without a value.
         fault: String,
     },
     /// The source changed while its files were read.
@@ -165,6 +174,7 @@ impl Reason {
             Reason::KnownList { .. } => "custodian.known_list",
             Reason::SourceChanged { .. } => "custodian.source_changed",
             Reason::Source { .. } => "custodian.source",
+            Reason::Disputed { .. } => DISPUTED,
             Reason::SourceUnsteady { .. } => "custodian.source_unsteady",
             Reason::StoreDenied { .. } => "custodian.store_denied",
             Reason::StoreUnreachable { .. } => "custodian.store_unreachable",
@@ -210,6 +220,7 @@ impl Reason {
                 | Reason::KnownList { .. }
                 | Reason::SourceChanged { .. }
                 | Reason::Source { .. }
+                | Reason::Disputed { .. }
                 | Reason::SourceUnsteady { .. }
                 | Reason::StoreDenied { .. }
                 | Reason::StoreUnreachable { .. }

@@ -128,9 +128,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     self.store.save(job)?;
                 }
                 // The steward corrects a disputed dictionary in a new version of the dataset.
-                if matches!(made, Err(JobError::Reason(Reason::Source { .. })))
-                    && latest::<Registered>(&self.ledger, &progress.dataset)?
-                        .is_some_and(|newest| newest.version > cohort.dataset_version)
+                if matches!(
+                    made,
+                    Err(JobError::Reason(Reason::Source { .. } | Reason::Disputed { .. }))
+                ) && latest::<Registered>(&self.ledger, &progress.dataset)?
+                    .is_some_and(|newest| newest.version > cohort.dataset_version)
                 {
                     self.restart(job, &mut progress)?;
                 }

@@ -10,7 +10,7 @@ use medveil_ledger::{
     RequestId,
 };
 
-use crate::confirmed_schema::UNCONFIRMED;
+use crate::confirmed_schema::{DISPUTED, UNCONFIRMED};
 use crate::custodian::{Custodian, Turn, reason_digest};
 use crate::delivery::{Backlog, Obstacle};
 use crate::error::{CustodianError, JobError};
@@ -95,7 +95,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 Ok(_) if job.ended.is_some() => backlog.failed += 1,
                 Ok(_) => {
                     backlog.waiting += 1;
-                    let needs_steward = job.waits.as_deref() == Some(UNCONFIRMED);
+                    let needs_steward =
+                        matches!(job.waits.as_deref(), Some(UNCONFIRMED | DISPUTED));
                     backlog.unconfirmed.extend(needs_steward.then_some(dataset));
                 }
                 Err(JobError::Reason(_)) => {

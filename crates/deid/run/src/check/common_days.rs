@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use medveil_deid_core::action::Change;
+use medveil_deid_core::extract::Recalled;
 use medveil_schema::{dates, has_common_days};
 use medveil_words::words;
 
@@ -39,9 +40,9 @@ impl<'a> Inspection<'a> {
         let evident: BTreeSet<String> =
             places.iter().map(|place| self.column(*place).name.clone()).collect();
         places.extend(dated().filter(|place| {
-            let (file, name) = (&self.tables[place.0].file, &self.column(*place).name);
+            let name = &self.column(*place).name;
             !evident.contains(name)
-                && self.recalled.get(file).is_some_and(|recalled| recalled.common.contains(name))
+                && self.recall(place.0).is_some_and(|recalled| recalled.common.contains(name))
         }));
         CommonDays { places, evident }
     }
@@ -54,7 +55,7 @@ impl<'a> Inspection<'a> {
         common: &CommonDays,
         starts: &StartDates<'_>,
     ) -> Option<&'a BTreeSet<String>> {
-        let recalled = self.recalled.get(&self.tables[table].file)?;
+        let recalled = self.recall(table)?;
         let has_faded = |name: &String| {
             let at = self.tables[table].position(name).filter(|at| *at < self.samples(table).len());
             at.map(|at| (table, at)).is_some_and(|place| {
@@ -72,7 +73,7 @@ impl<'a> Inspection<'a> {
     /// A question stays open until it is answered, also if the evidence was in an earlier release.
     pub(super) fn ask_about_recalled(&mut self) {
         let is_recalled = |place: &ColumnId| {
-            let recalled = self.recalled.get(&self.tables[place.0].file);
+            let recalled = self.recall(place.0);
             recalled.is_some_and(|recalled| recalled.emptied.contains(&self.column(*place).name))
         };
         for place in self.places().filter(|at| is_recalled(at)).collect::<Vec<_>>() {
@@ -82,6 +83,12 @@ impl<'a> Inspection<'a> {
             );
             self.ask(place, ColumnConcern::Protected, evidence, Vec::new());
         }
+    }
+
+    /// A study knows a table by its name in the release, and a node by that in the input.
+    fn recall(&self, table: usize) -> Option<&'a Recalled> {
+        let by_release_name = self.recalled.get(&self.tables[table].file);
+        by_release_name.or_else(|| self.recalled.get(self.input_name(table)))
     }
 
     fn has_common_days(&self, place: ColumnId, longest_shift: Option<i32>) -> bool {

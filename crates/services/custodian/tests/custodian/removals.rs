@@ -8,6 +8,8 @@ use medveil_deid_core::code::calendar::Date;
 use medveil_ledger::RequestId;
 use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::DataClass;
+use medveil_run::{RunOptions, recall_file};
+use medveil_schema::Schema;
 
 use crate::images::passes;
 use crate::models::secret_shifts;
@@ -113,6 +115,24 @@ fn a_duration_that_is_new_in_a_later_export_holds_the_delivery_until_it_is_remov
         assert!(rows.len() == usize::from(PATIENTS) && rows.iter().all(|row| row[2].is_empty()));
         passes(&world, project, PATIENTS.into());
     }
+}
+
+#[test]
+fn a_review_shows_the_column_that_an_earlier_delivery_disputes() {
+    let (world, project) = project(durations(20));
+    deliver(&world, project, &durations(3).replace("fu_days", "zq"));
+    assert_eq!(world.keeper().turn().unwrap().waiting[0].3, "custodian.disputed");
+    assert_eq!(world.keeper().backlog().unwrap().unconfirmed, [world.dataset].into());
+
+    let dictionary = fs::read_to_string(world.dictionary()).unwrap();
+    let options = RunOptions {
+        schema: Some(Schema::from_toml(&dictionary).unwrap()),
+        recalled: recall_file::read(&world.dictionary()).unwrap(),
+        ..RunOptions::default()
+    };
+    let sheet = review_sheet(&world.plan, world.home.path().join("data"), options).unwrap();
+    let disputed = sheet.entries().filter(|entry| entry.is_disputed);
+    assert_eq!(Vec::from_iter(disputed.map(|entry| entry.id.as_str())), ["visits.zq"]);
 }
 
 #[test]

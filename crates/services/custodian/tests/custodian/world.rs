@@ -363,18 +363,7 @@ impl World {
         let file = self.dictionary();
         let given = std::fs::read_to_string(&file).ok();
         let schema = given.map(|text| medveil_schema::Schema::from_toml(&text)).transpose().ok()?;
-        let plan = Plan::from_json(&plan.to_json().to_string()).unwrap();
-        let run = Run::new(plan, RunOptions { schema, ..RunOptions::default() }).unwrap();
-        let inputs = [tables];
-        let job = Job {
-            threads: NonZeroUsize::MIN,
-            memory: 64 << 20,
-            max_record: 16 << 20,
-            hints: Hints::default(),
-            cancelled: &AtomicBool::new(false),
-            progress: &|_| (),
-        };
-        let sheet = Sheet::new(&run.request(&inputs, Language::En).unwrap(), &job).ok()?;
+        let sheet = review_sheet(plan, tables, RunOptions { schema, ..RunOptions::default() })?;
         if sheet.is_confirmed() {
             return Some(());
         }
@@ -555,4 +544,20 @@ impl World {
         let acts = self.book.acts.borrow();
         acts.iter().filter(|(act, outcome)| *act == name && *outcome == Outcome::Applied).count()
     }
+}
+
+/// What a review shows of these tables; `None` if they cannot be reviewed.
+pub fn review_sheet(plan: &Plan, tables: PathBuf, options: RunOptions) -> Option<Sheet> {
+    let plan = Plan::from_json(&plan.to_json().to_string()).unwrap();
+    let run = Run::new(plan, options).unwrap();
+    let inputs = [tables];
+    let job = Job {
+        threads: NonZeroUsize::MIN,
+        memory: 64 << 20,
+        max_record: 16 << 20,
+        hints: Hints::default(),
+        cancelled: &AtomicBool::new(false),
+        progress: &|_| (),
+    };
+    Sheet::new(&run.request(&inputs, Language::En).unwrap(), &job).ok()
 }

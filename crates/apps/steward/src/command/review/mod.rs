@@ -15,7 +15,7 @@ use medveil_deid_core::job::Job;
 use medveil_errors::{Coded, message};
 use medveil_run::sheet::{Sheet, TableCache, Values};
 use medveil_run::{
-    DatasetError, LayoutEditor, MergedDictionary, Request, Run, RunOptions, SideFile,
+    DatasetError, LayoutEditor, MergedDictionary, Request, Run, RunOptions, SideFile, recall_file,
 };
 use medveil_schema::Schema;
 use serde_json::json;
@@ -203,6 +203,9 @@ fn inspect<T>(
 ) -> Result<T, Failure> {
     let mut options = RunOptions::default();
     (options.schema, options.require_reviewed) = (Some(dictionary.clone()), true);
+    if let Some(path) = &args.schema {
+        options.recalled = recall_file::read(path)?;
+    }
     options.needs = args.needs.as_deref().map(load_needs).transpose()?;
     options.subject.clone_from(&args.subject);
     options.key.clone_from(&args.key);
