@@ -212,7 +212,10 @@ type Salt = [u8; 16];
 impl Header {
     fn of_file(file: &File) -> io::Result<Option<Header>> {
         // A pipe can be read only once.
-        if !file.metadata().is_ok_and(|it| it.is_file() && it.len() >= HEADER as u64) {
+        if !file
+            .metadata()
+            .is_ok_and(|metadata| metadata.is_file() && metadata.len() >= HEADER as u64)
+        {
             return Ok(None);
         }
         let mut bytes = [0; HEADER];

@@ -196,7 +196,8 @@ impl Draft<'_> {
     /// Completes and authenticates the receipt.
     pub fn seal(self) -> Receipt {
         let suite = self.study.suite();
-        let is_open = |it: &Arc<Extract>| !Unconfirmed::new(self.plan, it.schema()).is_empty();
+        let is_open =
+            |extract: &Arc<Extract>| !Unconfirmed::new(self.plan, extract.schema()).is_empty();
         let mut receipt = Receipt {
             format: FORMAT.to_owned(),
             draft: self.study.extract().is_some_and(is_open),
@@ -343,7 +344,8 @@ impl Receipt {
     /// missing, as in receipts up to version 0.4, makes no release of them. `plan` is the receipt's
     /// own.
     pub fn is_draft(&self, plan: &Plan) -> bool {
-        self.draft || self.input_schema().is_some_and(|it| !Unconfirmed::new(plan, &it).is_empty())
+        self.draft
+            || self.input_schema().is_some_and(|schema| !Unconfirmed::new(plan, &schema).is_empty())
     }
 
     /// The part of `utility` that also holds the facts about the whole run.

@@ -141,10 +141,11 @@ impl Inspector {
             _ if let Some(reason) = face.filter(|_| series_decision.is_none()) => {
                 let review = self.review.as_ref().zip(inspection.series.as_ref());
                 if review.is_some_and(|(review, id)| review.lacks(id)) {
-                    inspection.preview = detached.or_else(|| PixelData::find(set)).and_then(|it| {
-                        let frames = Frames::new(set, frame, &it, limit).ok()?;
-                        preview::render(&frames, it.store, frames.shape.frames / 2, &[])
-                    });
+                    inspection.preview =
+                        detached.or_else(|| PixelData::find(set)).and_then(|pixels| {
+                            let frames = Frames::new(set, frame, &pixels, limit).ok()?;
+                            preview::render(&frames, pixels.store, frames.shape.frames / 2, &[])
+                        });
                 }
                 Verdict::Withheld(reason)
             }

@@ -115,7 +115,8 @@ impl Reader {
             "tbl" => Format::shaded(node, "tblPr").over(self.table_style(node)).over(outer),
             "txbxContent" => Format { paper: Some(None), ..outer },
             "document" if child(node, "background").is_some() => {
-                let colour = child(node, "background").and_then(|it| attribute(it, "color"));
+                let colour =
+                    child(node, "background").and_then(|background| attribute(background, "color"));
                 Format { paper: Some(colour.and_then(Colour::parse)), ..outer }
             }
             "r" => Format::read(node).over(named("rPr", "rStyle")).over(outer),
@@ -178,7 +179,7 @@ impl Format {
             is_raised: setting(properties, "vertAlign").map(|align| align == "superscript"),
             ink: setting(properties, "color").map(Colour::parse),
             highlight: setting(properties, "highlight")
-                .filter(|it| *it != "none")
+                .filter(|value| *value != "none")
                 .map(Colour::parse),
             paper: Format::shaded(owner, "rPr").paper,
         }

@@ -406,7 +406,7 @@ fn check_demographics(
     source: &Source,
     columns: &[ColumnFinding],
 ) -> Result<(), DatasetError> {
-    let is_demographic = |kind: Option<Kind>| kind.is_some_and(|it| Knows::Demographics.of(it));
+    let is_demographic = |kind: Option<Kind>| kind.is_some_and(|kind| Knows::Demographics.of(kind));
     let names = without_role(request, columns, is_demographic);
     if names.is_empty() {
         return Ok(());

@@ -35,7 +35,8 @@ pub fn note_key(copies: &Path, key_file: &Path) -> io::Result<()> {
 /// Loads the key of an input among such copies. If that fails, reading the input says so.
 pub fn unlock(input: &Path) {
     let Ok(input) = std::path::absolute(input) else { return };
-    let is_in_sources = |folder: &&Path| folder.parent().is_some_and(|it| it.ends_with("sources"));
+    let is_in_sources =
+        |folder: &&Path| folder.parent().is_some_and(|parent| parent.ends_with("sources"));
     for path in input.ancestors().filter(is_in_sources).filter_map(noted_key) {
         load_key(Path::new(&path));
     }

@@ -109,7 +109,7 @@ fn release(
         })?;
     }
     crosswalk.map(|file| file.add_to(&mut stage)).transpose()?;
-    let recording = record.as_ref().map(|it| it.prepare(request, &mut stage, &mut outcome));
+    let recording = record.as_ref().map(|record| record.prepare(request, &mut stage, &mut outcome));
     let recording = recording.transpose()?.flatten();
     if let Some(first) = outcome.released.report.files.first_mut() {
         first.warnings.extend(refusals::warnings(request));

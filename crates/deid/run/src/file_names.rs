@@ -142,14 +142,14 @@ pub(super) fn keyed_letters(name: &str, key: &Prf) -> String {
 
 /// Those of a name's tokens that say what a table holds, and are hardly part of a person's name.
 pub(super) fn telling_words<'a>(tokens: &[&'a str]) -> Vec<&'a str> {
-    let others = tokens.iter().copied().filter(|it| !is_number(it) && !is_generic(it));
+    let others = tokens.iter().copied().filter(|token| !is_number(token) && !is_generic(token));
     let names_person = resembles_person(&Vec::from_iter(others));
     let is_harmless = |word: &str| {
         if !word.is_ascii() {
             return without_generic(word) != word;
         }
         let is_abbreviation =
-            word.bytes().all(|it| it.is_ascii_uppercase() && !b"AEIOUY".contains(&it));
+            word.bytes().all(|byte| byte.is_ascii_uppercase() && !b"AEIOUY".contains(&byte));
         word.len() > 3 && (is_abbreviation || !is_rare(word) && !is_western_name(word))
     };
 

@@ -29,7 +29,8 @@ pub fn note_names(paths: &[PathBuf], key: &MasterKey) -> Result<Vec<String>, Sou
     let mut sources = Sources { files: paths.iter().map(source).collect(), ..Sources::default() };
     file_names::rename(&mut sources, &plan, &study, &|_| false)?;
 
-    let names: BTreeMap<_, _> = sources.files.into_iter().map(|it| (it.path, it.name)).collect();
+    let names: BTreeMap<_, _> =
+        sources.files.into_iter().map(|source| (source.path, source.name)).collect();
     Ok(paths.iter().map(|path| names[path].clone()).collect())
 }
 

@@ -124,7 +124,9 @@ impl Released {
         let reports = self.report.files.iter().filter(|file| file.path == images.path);
         let mut warnings = reports.flat_map(|file| &file.warnings);
         let found = warnings.find(|warning| matches!(warning.code, "withheld" | "documents-lost"));
-        let Some(cause) = found.map(|it| Message::from(it.words.clone())) else { return Ok(()) };
+        let Some(cause) = found.map(|warning| Message::from(warning.words.clone())) else {
+            return Ok(());
+        };
         Err(message!(
             "dicom.all_withheld",
             "every image stays behind ({cause}); review the images, or take them out of the input",

@@ -266,7 +266,7 @@ fn index_identifiers(
 /// Whether the plan releases each column unchanged.
 fn kept_columns(table: &Table, plan: Option<&Plan>) -> Vec<bool> {
     let Some(plan) = plan else { return vec![true; table.columns.len()] };
-    let rules = table.columns.iter().map(|it| plan.rule_for_entry(table, it));
+    let rules = table.columns.iter().map(|column| plan.rule_for_entry(table, column));
     let kept = rules.map(|rule| match rule {
         Some(rule) => plan.rules[rule].action.method().change == Change::Kept,
         None => plan.head.unmatched == Unmatched::Keep,

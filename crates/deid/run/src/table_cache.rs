@@ -39,7 +39,7 @@ impl TableCache {
         {
             let is_in_place = source.text.is_none() && !source.is_joined;
             let earlier =
-                self.tables.get(&source.path).filter(|(it, _)| it.layout == source.layout);
+                self.tables.get(&source.path).filter(|(cached, _)| cached.layout == source.layout);
             if is_in_place && let Some((earlier, _)) = earlier {
                 source.cached.clone_from(&earlier.cached);
                 source.stored.clone_from(&earlier.stored);

@@ -39,7 +39,7 @@ pub(super) fn release_readable(
     }
 
     // The study's record stands in for a dictionary that is not given.
-    let given = request.study.extract().map(|it| it.schema().clone()).unwrap_or_default();
+    let given = request.study.extract().map(|extract| extract.schema().clone()).unwrap_or_default();
     let dictionary = &match record.filter(|_| given.tables().is_empty()) {
         Some(record) => given.with_tables(record.dictionary().to_vec()),
         None => given,
@@ -72,7 +72,9 @@ fn run(
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<RunOutcome, DatasetError> {
-    let check = |losses: &[Loss]| dictionary.map_or(Ok(()), |it| check(request, losses, it));
+    let check = |losses: &[Loss]| {
+        dictionary.map_or(Ok(()), |dictionary| check(request, losses, dictionary))
+    };
     let mut losses = search::take_listed(sources, dictionary.map_or(&[], Schema::tables));
     // Only a new run asks about gaps. They change nothing in what is written.
     if dictionary.is_some() {
@@ -142,8 +144,10 @@ fn mark_unreleased(sources: &mut Sources, error: &DatasetError) -> bool {
     if !matches!(error.trouble, Trouble::NothingReleased) || leaving < 2 {
         return false;
     }
-    let found = sources.files.iter_mut().find(|it| *file == it.path.to_string_lossy());
-    found.is_some_and(|it| it.in_folder && !std::mem::replace(&mut it.releases_nothing, true))
+    let found = sources.files.iter_mut().find(|source| *file == source.path.to_string_lossy());
+    found.is_some_and(|source| {
+        source.in_folder && !std::mem::replace(&mut source.releases_nothing, true)
+    })
 }
 
 /// Tells the steward which files have stayed, and the recipient how many were lost.

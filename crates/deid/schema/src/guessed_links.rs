@@ -24,7 +24,7 @@ impl Schema {
     /// it is confirmed, or the table lists the patients themselves.
     pub fn possible_links(&self, table: &Table) -> Vec<PossibleLink> {
         let link = table.link();
-        let is_alone = self.tables().iter().filter(|it| it.link().is_some()).count() == 1;
+        let is_alone = self.tables().iter().filter(|other| other.link().is_some()).count() == 1;
         let lists_patients =
             table.through.is_none() && link.is_some_and(|link| link.primary || is_alone);
         if table.confirmed_by.is_some() || lists_patients {
@@ -81,9 +81,12 @@ impl Schema {
         table: &'a Table,
         column: &'a Column,
     ) -> impl Iterator<Item = (&'a Table, &'a Column)> {
-        let others =
-            self.tables().iter().filter(move |it| column.key.is_some() && it.file != table.file);
-        let columns = others.flat_map(|other| other.columns.iter().map(move |it| (other, it)));
+        let others = self
+            .tables()
+            .iter()
+            .filter(move |other| column.key.is_some() && other.file != table.file);
+        let columns =
+            others.flat_map(|other| other.columns.iter().map(move |column| (other, column)));
         columns.filter(move |(_, other)| other.key == column.key)
     }
 }

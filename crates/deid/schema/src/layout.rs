@@ -111,7 +111,7 @@ impl StatedLayout {
     pub fn with(&self, setting: &str, value: &str) -> Result<StatedLayout, Message> {
         let Some((_, examples)) = Self::SETTINGS.iter().find(|(name, _)| *name == setting) else {
             let (setting, all) =
-                (setting.escape_debug().to_string(), Self::SETTINGS.map(|it| it.0));
+                (setting.escape_debug().to_string(), Self::SETTINGS.map(|setting| setting.0));
             return Err(message!(
                 "schema.layout",
                 "unknown setting `{setting}`; the settings are name, {}",

@@ -49,7 +49,8 @@ impl Binding {
         // While the link is a guess, a row leaves only if it is nobody's who has withdrawn.
         let (schema, table) = (model.extract.schema(), &model.table);
         let may_hide_patients = schema.may_hide_patients(table);
-        let mut refused = Vec::from_iter(refused.iter().map(|it| it.unwrap_or(may_hide_patients)));
+        let mut refused =
+            Vec::from_iter(refused.iter().map(|row| row.unwrap_or(may_hide_patients)));
         for (column, link) in rows.columns.iter().zip(schema.possible_links(table)) {
             let named = column.map(|cell| leads_to_refuser(link, cell, exclusion));
             refused.iter_mut().zip(named).for_each(|(row, is_named)| *row |= is_named);

@@ -365,9 +365,10 @@ fn changed_columns(plan: &Plan, file: &SchemaFile, found: &Schema) -> Vec<(Colum
             (emptied.remove, emptied.key) = (true, None);
 
             // Beside a confirmed dictionary, what nobody has seen would make the release a draft.
-            let is_unseen = |it: &Column| registered.is_confirmed() && it.awaits_confirmation();
-            let mut forms = [new.clone(), emptied].into_iter().filter(|it| !is_unseen(it));
-            let added = forms.find(|it| may_add(plan, registered, it));
+            let is_unseen =
+                |column: &Column| registered.is_confirmed() && column.awaits_confirmation();
+            let mut forms = [new.clone(), emptied].into_iter().filter(|form| !is_unseen(form));
+            let added = forms.find(|form| may_add(plan, registered, form));
             changed.extend(added.map(|variable| (variable, Vec::new())));
         }
     }

@@ -85,8 +85,9 @@ impl ConfirmedSchema {
                 continue;
             };
             // A later export may lack a confirmed column. Under another name it is withheld as new.
-            let is_required = |it: &&Column| it.place.is_none() && !lists_all_columns(table);
-            let own = table.columns.iter().filter(is_required).map(|it| &it.name);
+            let is_required =
+                |column: &&Column| column.place.is_none() && !lists_all_columns(table);
+            let own = table.columns.iter().filter(is_required).map(|column| &column.name);
             let columns = own.chain(table.columns.iter().flat_map(Column::needed_columns));
             let mut names = columns.chain(&table.patient).chain(&table.through);
             if let Some(name) = names.find(|name| !file.has_column(name)) {

@@ -79,7 +79,9 @@ impl<'a> Doubts<'a> {
     ) -> Option<&String> {
         let mut signs = self.0.iter().filter(|(_, sign)| applies(sign));
         let found = signs.find(|(header, sign)| {
-            table.column(header).is_some_and(|it| sign.doubts(cell::text(it.cell(row)).trim()))
+            table
+                .column(header)
+                .is_some_and(|column| sign.doubts(cell::text(column.cell(row)).trim()))
         });
         found.map(|(header, _)| header)
     }

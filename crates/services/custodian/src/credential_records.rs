@@ -115,7 +115,10 @@ impl Found {
             let doubts = Doubts::new(&model, completion::find(dictionary, file));
             let mut names = Vec::from_iter(columns.names().cloned());
             names.extend(
-                doubts.headers().filter(|it| columns.names().all(|own| own != *it)).cloned(),
+                doubts
+                    .headers()
+                    .filter(|header| columns.names().all(|own| own != *header))
+                    .cloned(),
             );
             names
         };

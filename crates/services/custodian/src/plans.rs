@@ -117,7 +117,9 @@ pub(crate) fn may_suppress(plan: &Plan, file: &SchemaFile, tables: usize) -> boo
 pub(crate) fn may_drop_patients(plan: &Plan, files: &[SchemaFile]) -> bool {
     let is_filtered = |file: &SchemaFile| {
         let mut columns = file.model().into_iter().flat_map(|model| &model.columns);
-        columns.any(|it| plan.filters_in_table(&file.path, &it.name, it.kind).next().is_some())
+        columns.any(|column| {
+            plan.filters_in_table(&file.path, &column.name, column.kind).next().is_some()
+        })
     };
     files.len() > 1 && files.iter().any(is_filtered)
 }

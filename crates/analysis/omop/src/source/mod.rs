@@ -133,7 +133,7 @@ impl Input {
     ) -> Result<Input, Message> {
         let stated = mapping.dictionary.as_deref().map(dictionary::read).transpose()?;
         let found = Discovery::as_stated(inputs, &stated.unwrap_or_default());
-        let mut files = found.map_err(|it| it.to_message())?.report_skipped();
+        let mut files = found.map_err(|error| error.to_message())?.report_skipped();
         let is_fhir = |it: &mut Source| matches!(it.format, Format::FhirNdjson | Format::FhirJson);
         let resources = Vec::from_iter(files.extract_if(.., is_fhir));
         let is_hl7 = |file: &mut Source| mapping.hl7 && file.format == Format::Hl7;

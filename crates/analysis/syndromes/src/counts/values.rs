@@ -108,7 +108,8 @@ impl<'a> Cells<'a> {
             shown => shown,
         };
         self.labels(|text| {
-            let bound = text.strip_prefix(['<', '≤']).map(|it| it.trim_start_matches(['=', ' ']));
+            let bound =
+                text.strip_prefix(['<', '≤']).map(|rest| rest.trim_start_matches(['=', ' ']));
             let number = bound.unwrap_or(text).trim_end_matches(['例', '人', '次']);
             let number = value::quantity(number, mark).map(|(number, _)| number.max(0.0));
 

@@ -142,7 +142,7 @@ pub(super) fn deidentify(
     tally.drain(&decisions);
     Ok(Output {
         differences: None,
-        crosswalk: request.study.crosswalk().map(|it| it.take()).unwrap_or_default(),
+        crosswalk: request.study.crosswalk().map(|crosswalk| crosswalk.take()).unwrap_or_default(),
         removals: tally.most_frequent(&figures.files),
         figures,
         images: pending.images.into_iter().map(Arc::new).collect(),

@@ -48,7 +48,8 @@ impl Snapshot {
         cancelled: &AtomicBool,
     ) -> Result<(TempFolder, Schema), Failed> {
         let losses = &self.scan.unreadable;
-        require_accepted(losses, &self.draft.dictionary).map_err(|it| Failed::from_run(&it))?;
+        require_accepted(losses, &self.draft.dictionary)
+            .map_err(|error| Failed::from_run(&error))?;
         let lost: BTreeSet<&str> = losses.iter().map(|loss| loss.file.as_str()).collect();
         ensure_key(Path::new(""), key)?;
         let storage = copies::storage(&key_file::read(key).map_err(Failed::coded)?);
@@ -70,7 +71,7 @@ impl Snapshot {
             let is_dated = date_order.is_some() && source.format == Format::Csv;
             // The scan has found the entries of a file that a later export renamed.
             let confirmed = scanned.model.as_ref().filter(|model| model.confirmed_by.is_some());
-            let table = corrected.table(&source.name).filter(|it| !it.is_layout_only());
+            let table = corrected.table(&source.name).filter(|table| !table.is_layout_only());
             let table = table.or(confirmed).cloned();
             if let Some(mut table) =
                 table.or_else(|| (is_dated || !source.layout.is_empty()).then(Table::default))
@@ -159,7 +160,7 @@ fn write_csv(
     let mut emptied: &[usize] = &[];
     let read = source.read_rows(job, &mut |row| {
         let cells =
-            row.iter().enumerate().map(|(at, it)| if emptied.contains(&at) { "" } else { *it });
+            row.iter().enumerate().map(|(at, cell)| if emptied.contains(&at) { "" } else { *cell });
         written = out.write_all(csv_line(cells).as_bytes());
         // The first row is the header.
         emptied = hidden;

@@ -112,7 +112,8 @@ impl Studies {
     /// file is private.
     pub(crate) fn stage(&self, draft: &Draft) -> Result<SideFile, Failed> {
         let folder = self.folder();
-        fs::create_dir_all(&folder).map_err(|it| Failed::coded(it.located(folder.display())))?;
+        fs::create_dir_all(&folder)
+            .map_err(|error| Failed::coded(error.located(folder.display())))?;
         let text = serde_json::to_vec_pretty(&self.settings(draft)).map_err(io::Error::from)?;
         let file = SideFile::private(&self.path(&self.id(&draft.key, &draft.study())), true);
         file.and_then(|file| file.with_bytes(text)).map_err(Failed::coded)

@@ -44,7 +44,8 @@ impl Run for Scan {
             .map(|kind| (kind.name(), json!({ "title": kind.title().en, "class": kind.class() })))
             .collect();
         let unreadable = extract.inputs.unreadable.iter();
-        let unreadable: Vec<_> = unreadable.map(|it| (&it.file, it.cause.to_string())).collect();
+        let unreadable: Vec<_> =
+            unreadable.map(|loss| (&loss.file, loss.cause.to_string())).collect();
         Ok(json!({
             "files": files, "kinds": kinds, "plan": plan, "unreadable": unreadable,
             "schema": extract.schema.to_toml(), "joins": joins.collect::<Vec<_>>(),

@@ -378,7 +378,7 @@ fn begin_explanation(args: &DeidArgs<impl Args>) -> Result<Option<Explanation>, 
     let plan = PathBuf::from(&args.plan);
     let read = args.inputs.iter().chain(&args.earlier).chain(&args.known).chain(&args.key);
     let read = read.chain(&args.patients).chain(&args.crosswalk).chain(&args.needs);
-    let [release, draft] = [false, true].map(|it| folders(args).choose(it).to_owned());
+    let [release, draft] = [false, true].map(|is_draft| folders(args).choose(is_draft).to_owned());
     let others: Vec<&PathBuf> = read.chain([&plan, &release, &draft]).collect();
     let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     args.explain.as_deref().map(begin).transpose()

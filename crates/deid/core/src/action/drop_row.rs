@@ -91,7 +91,7 @@ impl RowFilter {
     pub fn drops(&self, value: &str) -> bool {
         let meaning = meaning_of(value);
         !value.is_empty()
-            && (self.meanings.is_empty() || self.meanings.iter().any(|it| *it == meaning))
+            && (self.meanings.is_empty() || self.meanings.iter().any(|listed| *listed == meaning))
     }
 }
 

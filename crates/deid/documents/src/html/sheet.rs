@@ -55,12 +55,14 @@ impl StyleSheet {
         element: &Element,
         ancestors: impl Iterator<Item = &'a Element> + Clone,
     ) -> Vec<&str> {
-        let has =
-            |it: &Element, step: &[String]| step.iter().all(|m| m == "*" || it.marks.contains(m));
+        let has = |element: &Element, step: &[String]| {
+            step.iter().all(|m| m == "*" || element.marks.contains(m))
+        };
         let applies = |rule: &&Rule| {
             let Some((last, outer)) = rule.steps.split_last() else { return false };
             let mut ancestors = ancestors.clone();
-            has(element, last) && outer.iter().all(|step| ancestors.any(|it| has(it, step)))
+            has(element, last)
+                && outer.iter().all(|step| ancestors.any(|ancestor| has(ancestor, step)))
         };
         let marks = element.marks.iter().map(String::as_str).chain(["*"]);
         let candidates = marks.filter_map(|mark| self.rules.get(mark)).flatten();

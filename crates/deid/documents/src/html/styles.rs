@@ -31,14 +31,16 @@ impl Styles {
         let outer = self.open.last().map_or(Visibility::PAGE, |(.., visibility)| *visibility);
         let visibility = outer.of_child(&properties);
 
-        let has = |name: &str, word: &str| properties.get(name).is_some_and(|it| it.contains(word));
+        let has =
+            |name: &str, word: &str| properties.get(name).is_some_and(|value| value.contains(word));
         let mut style = self.current();
         style.is_invisible = visibility.is_invisible();
         style.is_struck |= matches!(name, "s" | "strike" | "del")
             || has("text-decoration", "line-through")
             || has("text-decoration-line", "line-through");
         style.is_raised |= name == "sup" || has("vertical-align", "super");
-        style.font = properties.get("font-family").map_or(style.font, |it| SymbolFont::named(it));
+        style.font =
+            properties.get("font-family").map_or(style.font, |family| SymbolFont::named(family));
         (element, style, visibility)
     }
 
@@ -84,7 +86,8 @@ impl Styles {
         }
 
         let own = attribute(tag, "style").unwrap_or_default();
-        let mut blocks = self.sheet.declarations(element, self.open.iter().map(|(it, ..)| it));
+        let mut blocks =
+            self.sheet.declarations(element, self.open.iter().map(|(ancestor, ..)| ancestor));
         blocks.push(&own);
         let all = blocks.iter().flat_map(|block| block.split(';'));
         let mut all: Vec<_> = all.filter_map(|pair| pair.split_once(':')).collect();

@@ -36,7 +36,7 @@ impl Visibility {
     pub(super) fn of_child(mut self, properties: &BTreeMap<String, String>) -> Visibility {
         let get = |name: &str| properties.get(name).map(String::as_str);
         let is_below =
-            |name: &str, limit: f64| get(name).and_then(number).is_some_and(|it| it < limit);
+            |name: &str, limit: f64| get(name).and_then(number).is_some_and(|value| value < limit);
 
         let is_cut = get("overflow") == Some("hidden")
             && ["height", "max-height", "width", "max-width"]
@@ -56,11 +56,12 @@ impl Visibility {
         }
         self.is_tiny = get("font-size").map_or(self.is_tiny, is_tiny);
 
-        if let Some(colour) = get("color").filter(|it| !KEEPS_COLOUR.contains(it)) {
+        if let Some(colour) = get("color").filter(|colour| !KEEPS_COLOUR.contains(colour)) {
             (self.ink, self.is_clear) = (Colour::parse(colour), is_clear(colour));
         }
-        let background = get("background-color").filter(|it| !is_clear(it) && *it != "none");
-        if let Some(colour) = background.filter(|it| *it != "inherit") {
+        let background =
+            get("background-color").filter(|colour| !is_clear(colour) && *colour != "none");
+        if let Some(colour) = background.filter(|colour| *colour != "inherit") {
             self.paper = if colour == "currentcolor" { self.ink } else { Colour::parse(colour) };
         }
         if get("background-image").is_some_and(|image| image != "none") {

@@ -19,7 +19,8 @@ pub(super) fn paint<'a>(
     const HIDDEN: u32 = 2;
     let Some(rectangle) = annotation.get::<[f64; 4]>("Rect") else { return Ok(()) };
     let colour = |key| Colour::from_shares(&numbers(annotation.get(key)));
-    let appearance = annotation.get::<Dict<'a>>("AP").and_then(|it| it.get::<Stream<'a>>("N"));
+    let appearance =
+        annotation.get::<Dict<'a>>("AP").and_then(|appearances| appearances.get::<Stream<'a>>("N"));
     let is_opaque = annotation.get::<f64>("CA").is_none_or(|alpha| alpha > 0.85);
 
     let covers = match (&*name(annotation, "Subtype"), appearance) {

@@ -145,7 +145,7 @@ impl Pen {
 
 /// Whether the numbers of a colour space are shares of grey, RGB or CMYK.
 fn is_plain(space: &Name<'_>, resources: &Resources<'_>) -> bool {
-    let first = |list: Array<'_>| list.iter::<Name<'_>>().next().map(|it| it.to_vec());
+    let first = |list: Array<'_>| list.iter::<Name<'_>>().next().map(|name| name.to_vec());
     let family = match resources.get_color_space(space) {
         Some(Object::Array(list)) => first(list).unwrap_or_default(),
         Some(Object::Name(family)) => family.to_vec(),

@@ -105,7 +105,8 @@ impl Canvas {
 
         let (mut passages, mut was_hidden) = (0, false);
         for glyph in &self.glyphs {
-            let is_on_page = glyph.clip.is_some_and(|it| it.within(page).contains(glyph.at(0.3)));
+            let is_on_page =
+                glyph.clip.is_some_and(|clip| clip.within(page).contains(glyph.at(0.3)));
             let is_seen = is_on_page
                 && (glyph.size() >= MIN_SIZE || !has_true_sizes)
                 && self.shows(glyph, page, has_text_layer, budget)?;
@@ -153,7 +154,9 @@ impl Canvas {
                 Surface::Solid(_) if is_above => is_covered = true,
                 Surface::Solid(colour) => (backdrop, is_in_picture) = (colour, false),
                 Surface::Sheer if is_above => {}
-                Surface::Sheer => backdrop = backdrop.filter(|it| !it.blends_with(Colour::WHITE)),
+                Surface::Sheer => {
+                    backdrop = backdrop.filter(|colour| !colour.blends_with(Colour::WHITE))
+                }
             }
         }
         Ok(!is_covered

@@ -129,8 +129,9 @@ impl<'a> Interpreter<'a> {
                         Some(Object::Name(key)) => resources.properties.get::<Dict<'_>>(&**key),
                         _ => None,
                     };
-                    sections
-                        .push(state.brush.is_off || layer.is_some_and(|it| self.layers.hide(&it)));
+                    sections.push(
+                        state.brush.is_off || layer.is_some_and(|layer| self.layers.hide(&layer)),
+                    );
                 }
                 (b"EMC", _) => _ = sections.pop(),
                 (b"sh", _) if !state.brush.is_off => {
@@ -202,7 +203,8 @@ impl<'a> Interpreter<'a> {
         depth: usize,
     ) -> Result<(), DocumentError> {
         let dict = object.dict();
-        state.brush.is_off |= dict.get::<Dict<'_>>("OC").is_some_and(|it| self.layers.hide(&it));
+        state.brush.is_off |=
+            dict.get::<Dict<'_>>("OC").is_some_and(|layer| self.layers.hide(&layer));
         match &*font::name(dict, "Subtype") {
             "Form" => self.draw_form(object, outer, state, depth),
             _ => self.add_image(dict, &state),

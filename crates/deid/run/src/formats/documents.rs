@@ -52,13 +52,18 @@ pub(super) fn open(
 
 /// Whether a source is a document with covered or invisible text, which may be all that it has.
 pub(crate) fn has_hidden_text(source: &Source) -> bool {
-    let Some(container) = source.container.filter(|it| *it != Container::Cda) else { return false };
+    let Some(container) = source.container.filter(|container| *container != Container::Cda) else {
+        return false;
+    };
     let mut bytes = Vec::new();
-    let read = source.content().and_then(|it| it.take(MAX_SIZE as u64 + 1).read_to_end(&mut bytes));
+    let read = source
+        .content()
+        .and_then(|content| content.take(MAX_SIZE as u64 + 1).read_to_end(&mut bytes));
 
     // A document that cannot be read is reported as a loss.
     let fallback = |bytes: &[u8]| note_text(bytes, None).ok();
-    read.is_ok() && container.extract_as(&bytes, &fallback, true).is_ok_and(|it| it.has_hidden)
+    read.is_ok()
+        && container.extract_as(&bytes, &fallback, true).is_ok_and(|extracted| extracted.has_hidden)
 }
 
 /// The extension of a source in the release.

@@ -54,7 +54,8 @@ pub(crate) fn add(
             continue;
         }
 
-        let area = layout.range.clone().map(|it| Area { rows: it.rows, columns: it.columns });
+        let area =
+            layout.range.clone().map(|range| Area { rows: range.rows, columns: range.columns });
         let Some(table) = book.table_in(&sheet, area.as_ref()).map_err(fault)? else { continue };
         let group = match (sheet.hidden && wanted.is_none(), table.widest < 2) {
             (false, false) => &mut tables,
@@ -105,7 +106,8 @@ fn add_tables(
         };
         let mut source = Source { layout, ..Source::new(own_path, name, Format::Csv, 0) };
         source.hidden.sheets = std::mem::take(&mut hidden_sheets);
-        fill(&mut source, table, sources.layouts.is_as_seen).map_err(|it| read_error(path, it))?;
+        fill(&mut source, table, sources.layouts.is_as_seen)
+            .map_err(|error| read_error(path, error))?;
         if source.hidden.rows > 0 {
             let part = Part::HiddenRows(source.hidden.rows);
             sources

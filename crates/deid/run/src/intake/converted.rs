@@ -69,7 +69,7 @@ impl Converted {
                             (source.layout, source.as_stored) =
                                 (layouts.layout(&source.name), false);
                             reading::follow(&mut source)
-                                .map_err(|it| read_error(&source.path, it))?;
+                                .map_err(|error| read_error(&source.path, error))?;
                         }
                         all.files.push(source);
                     }

@@ -157,7 +157,8 @@ impl Source {
         let is_hidden = |at: &usize| {
             let column = &model.columns[*at];
             let hosts = column.place.iter().flat_map(|place| place.hosts());
-            let identifies = column.kind.is_some_and(|it| it.class() == Class::DirectIdentifier);
+            let identifies =
+                column.kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
             let is_key = link == Some(&column.name) || column.key.is_some() && identifies;
             !is_key && hosts.chain([&column.name]).any(|name| hidden.contains(&name))
         };

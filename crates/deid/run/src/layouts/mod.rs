@@ -160,8 +160,9 @@ impl fmt::Debug for Layouts {
 
 impl StatementIndex {
     fn new(by_file: BTreeMap<String, Statement>) -> StatementIndex {
-        let members =
-            by_file.iter().filter_map(|(file, it)| Some((it.series.clone()?, file.clone())));
+        let members = by_file
+            .iter()
+            .filter_map(|(file, statement)| Some((statement.series.clone()?, file.clone())));
         StatementIndex { by_series: members.collect(), by_file }
     }
 
@@ -175,7 +176,7 @@ impl StatementIndex {
         }
         let mut all = [sheet_series(file), series(file)].into_iter();
         all.find_map(|series| self.by_series.get(&key(&series)))
-            .map(|it| (&self.by_file[it], false))
+            .map(|member| (&self.by_file[member], false))
     }
 }
 

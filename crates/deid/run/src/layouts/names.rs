@@ -29,12 +29,13 @@ pub(crate) fn apply(
     let layouts = sources.layouts.clone();
     let files = &mut sources.files;
     let stated = |source: &Source| claim(layouts.given(source.input_name())?, source);
-    let given = settle(files.iter().map(|it| stated(it).filter(|_| is_table(it))).collect());
+    let given = settle(files.iter().map(|file| stated(file).filter(|_| is_table(file))).collect());
     let earlier = earlier_pseudonyms(files, delivered);
 
     let mut claims = Vec::new();
     for (source, given) in files.iter_mut().zip(given) {
-        let recorded = layouts.recorded(source.input_name()).and_then(|it| claim(it, source));
+        let recorded =
+            layouts.recorded(source.input_name()).and_then(|statement| claim(statement, source));
         let is_delivered = |name: &str| delivered.contains(name.rsplit('/').next().unwrap_or(name));
         let wanted = match &given {
             // A rule that names the table would not match another name.
@@ -79,13 +80,16 @@ pub(super) fn stem(source: &Source) -> &str {
 /// if only a date or a number tells it from another.
 pub(crate) fn propose(tables: &[&Source]) -> BTreeMap<String, String> {
     let unnamed = Vec::from_iter(tables.iter().filter(|source| source.stated_name.is_none()));
-    let files = Vec::from_iter(unnamed.iter().map(|it| (it.input_name(), it.origin.is_some())));
+    let files =
+        Vec::from_iter(unnamed.iter().map(|source| (source.input_name(), source.origin.is_some())));
     let stated = tables.iter().map(|source| source.stated_name.clone());
     let taken: BTreeSet<String> = stated.flatten().map(|name| name.to_lowercase()).collect();
 
     let claims = candidates(&files).into_iter().zip(&files);
     let names = settle(claims.map(|(name, (_, is_renamed))| Some((name?, !is_renamed))).collect());
-    let names = names.into_iter().map(|it| it.filter(|name| !taken.contains(&name.to_lowercase())));
+    let names = names
+        .into_iter()
+        .map(|proposal| proposal.filter(|name| !taken.contains(&name.to_lowercase())));
     let proposed = unnamed.into_iter().zip(names);
     let all = tables.iter().map(|source| (source, source.stated_name.clone())).chain(proposed);
     all.filter_map(|(source, name)| Some((source.input_name().to_owned(), name?))).collect()
@@ -95,10 +99,12 @@ pub(crate) fn propose(tables: &[&Source]) -> BTreeMap<String, String> {
 /// numbered in the order of their files, which tells their periods.
 pub fn name_all_tables(dictionary: &Schema) -> Schema {
     let mut tables = dictionary.tables().to_vec();
-    let mut taken: BTreeSet<String> = tables.iter().filter_map(|it| it.name.clone()).collect();
-    let unnamed = tables.iter_mut().filter(|it| it.name.is_none() && !reads_file_name(it));
-    let unnamed = Vec::from_iter(unnamed.filter(|it| !it.is_layout_only()));
-    let names = candidates(&Vec::from_iter(unnamed.iter().map(|it| (it.file.as_str(), true))));
+    let mut taken: BTreeSet<String> =
+        tables.iter().filter_map(|table| table.name.clone()).collect();
+    let unnamed = tables.iter_mut().filter(|table| table.name.is_none() && !reads_file_name(table));
+    let unnamed = Vec::from_iter(unnamed.filter(|table| !table.is_layout_only()));
+    let names =
+        candidates(&Vec::from_iter(unnamed.iter().map(|table| (table.file.as_str(), true))));
     let is_unique = settle(names.iter().map(|name| Some((name.clone()?, false))).collect());
 
     for ((table, name), unique) in unnamed.into_iter().zip(names).zip(is_unique) {
@@ -182,7 +188,8 @@ fn candidates(files: &[(&str, bool)]) -> Vec<Option<String>> {
         if !may_identify {
             return Some(stem.to_owned());
         }
-        let parts: Option<Vec<_>> = stem.split('/').map(|it| safe_part(it, with_years)).collect();
+        let parts: Option<Vec<_>> =
+            stem.split('/').map(|part| safe_part(part, with_years)).collect();
         Some(parts?.join("/"))
     };
 

@@ -27,7 +27,8 @@ impl Sources {
 /// Gives each source its layout. A sheet has got its own when it was read.
 pub(crate) fn apply(sources: &mut Sources) -> Result<(), SourceError> {
     let mut files = std::mem::take(&mut sources.files);
-    for source in files.iter_mut().filter(|it| it.packing != Packing::Sheet && may_have_layout(it))
+    for source in
+        files.iter_mut().filter(|file| file.packing != Packing::Sheet && may_have_layout(file))
     {
         source.layout = sources.layout_of(&source.name);
         follow(source).map_err(|error| read_error(&source.path, error))?;
@@ -75,7 +76,10 @@ pub(super) fn check(layout: &StatedLayout) -> Result<(), Message> {
             "`encoding` 的取值形如 `gb18030`、`windows-1252`"
         ));
     }
-    if layout.delimiter.is_some_and(|it| !it.is_ascii() || "\"\r\n".contains(it)) {
+    if layout
+        .delimiter
+        .is_some_and(|delimiter| !delimiter.is_ascii() || "\"\r\n".contains(delimiter))
+    {
         return Err(message!(
             "schema.layout",
             "`delimiter` takes one ASCII character, such as `;`, or `tab`",

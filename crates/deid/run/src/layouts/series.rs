@@ -22,7 +22,8 @@ impl<'a> NameParts<'a> {
     pub(super) fn new(name: &'a str) -> NameParts<'a> {
         // Each token, and whether it follows the one before without a separator.
         let words = name.split(|c: char| !c.is_alphanumeric()).map(tokens);
-        let all = words.flat_map(|word| word.into_iter().enumerate().map(|(at, it)| (it, at > 0)));
+        let all =
+            words.flat_map(|word| word.into_iter().enumerate().map(|(at, token)| (token, at > 0)));
         let all = Vec::from_iter(all);
         let has_stamp = all.iter().any(|(token, _)| is_number(token) && token.len() > 2);
 

@@ -57,9 +57,9 @@ impl LayoutEditor {
                 .then(|| (source.name.clone(), has_layout))
         });
         let unreadable =
-            found.unreadable.iter().map(|it| match is_named_as_workbook(it.name.as_ref()) {
-                true => sheets::book_file(&it.name),
-                false => it.name.clone(),
+            found.unreadable.iter().map(|file| match is_named_as_workbook(file.name.as_ref()) {
+                true => sheets::book_file(&file.name),
+                false => file.name.clone(),
             });
         let others = unreadable.chain(found.sheets.iter().cloned()).map(|file| (file, true));
 
@@ -103,7 +103,8 @@ impl LayoutEditor {
             let (table, setting) = text[..at].rsplit_once('.')?;
             Some((table, setting, &text[at + 1..]))
         });
-        let known = splits.clone().find(|(_, it, _)| *it == NAME || settings.contains(it));
+        let known =
+            splits.clone().find(|(_, setting, _)| *setting == NAME || settings.contains(setting));
         let Some((table, setting, value)) = known.or_else(|| splits.clone().next()) else {
             return Err(message!(
                 "schema.layout",
@@ -129,7 +130,9 @@ impl LayoutEditor {
             // A statement about a workbook replaces those about its sheets.
             let folder = format!("{}/", split_extension(&place.file).0);
             let is_book = setting != SHEET && is_named_as_workbook(place.file.as_ref());
-            for sheet in tables.iter_mut().filter(|it| is_book && it.file.starts_with(&folder)) {
+            for sheet in
+                tables.iter_mut().filter(|table| is_book && table.file.starts_with(&folder))
+            {
                 sheet.layout = sheet.layout.with(setting, StatedLayout::AUTO)?;
             }
         }
@@ -160,7 +163,7 @@ impl LayoutEditor {
         }
         let places = found.unwrap_or_else(|| alike().collect());
         let files =
-            Message::from(list(&Vec::from_iter(places.iter().map(|it| it.file.clone())), 12));
+            Message::from(list(&Vec::from_iter(places.iter().map(|place| place.file.clone())), 12));
         let table = table.escape_debug().to_string();
         if is_document {
             return Err(message!(
@@ -198,8 +201,9 @@ impl LayoutEditor {
         names::check(name)?;
         let is_same = |other: &str| other.to_lowercase() == name.to_lowercase();
         let mut others = self.dictionary.tables().iter().filter(|table| table.file != file);
-        let has_name =
-            |it: &&Table| is_same(it.name.as_deref().unwrap_or(split_extension(&it.file).0));
+        let has_name = |table: &&Table| {
+            is_same(table.name.as_deref().unwrap_or(split_extension(&table.file).0))
+        };
         match others.find(has_name) {
             None => Ok(Some(name.to_owned())),
             Some(other) => Err(message!(

@@ -67,7 +67,7 @@ fn in_directories(source: &Source) -> Result<Vec<Loss>, DatasetError> {
     // Copying a CD often changes the names of its files, but never their UIDs.
     let mut present = BTreeSet::new();
     for image in source.images() {
-        present.insert(Instance::read(&image.path).map_err(|it| unreadable(image, it))?.uid);
+        present.insert(Instance::read(&image.path).map_err(|error| unreadable(image, error))?.uid);
     }
 
     let mut losses = Vec::new();

@@ -174,7 +174,7 @@ pub fn accept_losses(
     let accept = |given: &String| {
         let path = paths::with_slashes(given.as_ref());
         let inner = path.match_indices('/').map(|(at, _)| &path[at + 1..]);
-        let found = [&path[..]].into_iter().chain(inner).find_map(|it| sizes.get_key_value(it));
+        let found = [&path[..]].into_iter().chain(inner).find_map(|name| sizes.get_key_value(name));
         let unknown = || {
             message!(
                 "io.not_found",

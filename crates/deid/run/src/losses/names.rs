@@ -109,7 +109,8 @@ pub(crate) fn require_names(
         let confirmed = dictionary.tables().iter().filter(|table| table.confirmed_by.is_some());
         let mut missing = confirmed.filter(|table| lists_patients(table));
         let has_names = read.tables().iter().any(|table| table.columns.iter().any(is_name));
-        reasons.extend(missing.next().filter(|_| !has_names).map(|it| needed(&it.file, text)));
+        reasons
+            .extend(missing.next().filter(|_| !has_names).map(|table| needed(&table.file, text)));
     }
     if reasons.is_empty() { Ok(()) } else { Err(DatasetError::refused_early(request, reasons)) }
 }
@@ -125,11 +126,13 @@ pub(super) fn is_needed(loss: &Loss, dictionary: &Schema) -> bool {
         None => loss.names != NameSource::None,
     };
     let mut columns = dictionary.tables().iter().flat_map(|table| &table.columns).peekable();
-    let is_text =
-        |it: &Column| it.kind == Some(Kind::FreeText) || it.value_type == ValueType::Narrative;
+    let is_text = |column: &Column| {
+        column.kind == Some(Kind::FreeText) || column.value_type == ValueType::Narrative
+    };
 
     // Without a dictionary, nothing says that there is no text.
-    has_names && (columns.peek().is_none() || columns.any(|it| is_text(it) && !it.remove))
+    has_names
+        && (columns.peek().is_none() || columns.any(|column| is_text(column) && !column.remove))
 }
 
 /// The released files with cleaned text, sorted.
@@ -137,7 +140,8 @@ fn files_with_text<'a>(released: &'a Released, read: &Schema) -> Vec<&'a str> {
     let mut files = Vec::new();
     for file in &released.figures.files {
         let mut cleaning = file.rules.iter().filter(|rule| rule.action == "clean-text");
-        let is_narrative = |it: &Column| it.value_type == ValueType::Narrative && !it.remove;
+        let is_narrative =
+            |column: &Column| column.value_type == ValueType::Narrative && !column.remove;
         if cleaning.any(|rule| rule.counts.kept + rule.counts.changed > 0)
             || read.table(&file.path).is_some_and(|table| table.columns.iter().any(is_narrative))
         {

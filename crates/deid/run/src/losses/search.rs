@@ -117,7 +117,8 @@ pub(crate) fn in_images(images: &[Image], job: &Job<'_>) -> Result<Vec<Loss>, Da
 /// The inputs cannot be listed, or a file that is named itself cannot be read.
 pub fn find_losses(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Loss>, DatasetError> {
     let mut sources = prepare::for_run(request, job)?;
-    let known = request.study.extract().map(|it| it.schema().tables()).unwrap_or_default();
+    let known =
+        request.study.extract().map(|extract| extract.schema().tables()).unwrap_or_default();
     let mut losses = take_listed(&mut sources, known);
     losses.extend(gaps::take(&mut sources)?);
     losses.extend(take_probed(request, &mut sources, job)?);
@@ -141,8 +142,9 @@ pub fn lost_images(
         losses.extend(gaps::take(&mut found)?);
         for file in found.skipped {
             if ends_in(Path::new(&file), &[crate::intake::HEADLESS_IMAGE]) {
-                let bytes =
-                    Content::open(folder.join(&file)).and_then(|it| it.size()).unwrap_or_default();
+                let bytes = Content::open(folder.join(&file))
+                    .and_then(|content| content.size())
+                    .unwrap_or_default();
                 let cause = medveil_dicom::Fault::NotDicom.to_message();
                 losses.push(Loss { file, bytes, cause, names: NameSource::Image });
             }

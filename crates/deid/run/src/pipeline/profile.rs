@@ -33,7 +33,7 @@ impl<'a> Profile<'a> {
         let inference = if !is_given && !request.is_partial() {
             let tables = InputTables::of_run(request, &inputs.sources.files, job);
             let mut inference = tables.profile(&mut |file, profile| samples.add(file, profile))?;
-            let given = request.study.extract().map(|it| it.schema().described_tables());
+            let given = request.study.extract().map(|extract| extract.schema().described_tables());
             let search = VariableSearch {
                 purpose,
                 plan: Some(request.plan),

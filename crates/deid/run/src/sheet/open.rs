@@ -39,7 +39,9 @@ impl<'a> OpenColumns<'a> {
         OpenColumns {
             samples,
             doubts: findings.doubts(),
-            assessments: assessments.map(|it| ((&*it.file, &*it.column.name), it)).collect(),
+            assessments: assessments
+                .map(|assessment| ((&*assessment.file, &*assessment.column.name), assessment))
+                .collect(),
         }
     }
 
@@ -77,12 +79,13 @@ impl<'a> OpenColumns<'a> {
         let doubt =
             doubt.filter(|doubt| doubt.subject != DoubtSubject::Join || model.key.is_none());
         let doubt = doubt.filter(|doubt| doubt.subject != DoubtSubject::Guess && !is_precaution);
-        let may_leak =
-            doubt.is_some_and(|it| matches!(it.subject, DoubtSubject::Leak | DoubtSubject::Join));
+        let may_leak = doubt
+            .is_some_and(|doubt| matches!(doubt.subject, DoubtSubject::Leak | DoubtSubject::Join));
         Standing {
             is_open: suspicion.is_some() || is_exposed && may_leak,
             is_precaution,
-            doubt: doubt.filter(|it| it.subject != DoubtSubject::Other || suspicion.is_none()),
+            doubt: doubt
+                .filter(|doubt| doubt.subject != DoubtSubject::Other || suspicion.is_none()),
             suspicion,
         }
     }

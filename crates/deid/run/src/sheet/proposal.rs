@@ -147,7 +147,7 @@ impl<'a> SheetProposer<'a> {
                 .open
                 .doubts
                 .get(&self.key(place))
-                .filter(|it| it.subject == DoubtSubject::Join)?;
+                .filter(|doubt| doubt.subject == DoubtSubject::Join)?;
             let (Words { en, zh }, header) = (doubt.in_input(self.sources), self.key(place).1);
             Some(words!("{header} {en}", "{header}：{zh}"))
         };
@@ -185,9 +185,14 @@ impl<'a> SheetProposer<'a> {
             let at = (0..self.models.len()).find(is_named)?;
             Some((at, self.models[at].position(header)?))
         };
-        let guessed =
-            self.open.assessments.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
-        let checked = self.open.doubts.get(&self.key(place)).into_iter().flat_map(|it| &it.parents);
+        let guessed = self
+            .open
+            .assessments
+            .get(&self.key(place))
+            .into_iter()
+            .flat_map(|assessment| &assessment.parents);
+        let checked =
+            self.open.doubts.get(&self.key(place)).into_iter().flat_map(|doubt| &doubt.parents);
         let others = guessed.chain(checked).filter_map(|(file, header)| locate(file, header));
         let may_join = |(table, at): EntryId| !self.models[table].columns[at].joins_nothing;
         let others = others.filter(|other| may_join(*other) && may_join(place));

@@ -31,7 +31,9 @@ impl MergedDictionary {
         }
 
         let mut sides = [base, saved, edited].map(|side| {
-            BTreeMap::from_iter(side.tables().iter().map(|it| (it.file.clone(), it.clone())))
+            BTreeMap::from_iter(
+                side.tables().iter().map(|table| (table.file.clone(), table.clone())),
+            )
         });
         follow_exports(&mut sides, base, edited);
         follow_exports(&mut sides, base, saved);
@@ -70,7 +72,8 @@ fn follow_exports(sides: &mut [BTreeMap<String, Table>; 3], base: &Schema, side:
     let gone = base.tables().iter().filter(|table| side.table(&table.file).is_none());
     let gone = Vec::from_iter(gone.cloned());
     let new = side.tables().iter().filter(|table| base.table(&table.file).is_none());
-    let new = new.map(|it| ExportedTable { files: [&it.file; 2], headers: file_headers(it) });
+    let new =
+        new.map(|table| ExportedTable { files: [&table.file; 2], headers: file_headers(table) });
     let new = Vec::from_iter(new);
 
     for (exported, at) in new.iter().zip(match_tables(&gone, &new)) {
@@ -103,7 +106,7 @@ fn merge_table(
     let mut table = Table::deserialize(settings).expect("each setting is that of a table");
 
     // Whoever confirms a table vouches for its path to the patients, so the two go together.
-    let [base_link, saved_link, edited_link] = sides.map(|it| (link(it), &it.confirmed_by));
+    let [base_link, saved_link, edited_link] = sides.map(|side| (link(side), &side.confirmed_by));
     let agreed = only_change(base_link, saved_link, edited_link).or_else(|| {
         let confirmed = if saved_link.1.is_some() { saved_link } else { edited_link };
         (saved_link.0 == edited_link.0).then_some(confirmed)
@@ -113,7 +116,8 @@ fn merge_table(
     (table.patient, table.through) = (patient.clone(), through.clone());
     (table.reference, table.confirmed_by) = (reference, by.clone());
 
-    let by_name = sides.map(|it| BTreeMap::from_iter(it.columns.iter().map(|it| (&it.name, it))));
+    let by_name = sides
+        .map(|side| BTreeMap::from_iter(side.columns.iter().map(|column| (&column.name, column))));
     let added = saved.columns.iter().filter(|column| !by_name[2].contains_key(&column.name));
     for column in edited.columns.iter().chain(added) {
         let entries = by_name.each_ref().map(|side| side.get(&column.name).copied());
@@ -158,7 +162,8 @@ fn merge_column([base, saved, edited]: [Option<&Column>; 3]) -> Option<Option<&C
     }
 
     // To list a column is no answer, unless that withdraws an earlier one.
-    let says_nothing = |entry: Option<&Column>| entry.is_none_or(|it| *it == unanswered(it));
+    let says_nothing =
+        |entry: Option<&Column>| entry.is_none_or(|column| *column == unanswered(column));
     if says_nothing(base) && (says_nothing(saved) || says_nothing(edited)) {
         return Some(if says_nothing(edited) { saved } else { edited });
     }

@@ -168,7 +168,9 @@ fn tables(receipt: &Receipt) -> Vec<Table> {
         }
     };
     // That a draft has left a column out is no choice which later releases must follow.
-    for column in tables.iter_mut().flat_map(|table| &mut table.columns).filter(|it| it.open) {
+    for column in
+        tables.iter_mut().flat_map(|table| &mut table.columns).filter(|column| column.open)
+    {
         (column.open, column.remove) = (false, false);
     }
 

@@ -31,7 +31,7 @@ impl Distribution {
     pub(crate) fn new(profile: &ColumnProfile) -> Option<Distribution> {
         let filled = || profile.cells.iter().filter(|cell| !cell.is_empty());
         let digits = || filled().filter_map(|cell| text::integer(cell));
-        let mut numbers = Vec::from_iter(digits().filter_map(|it| it.parse::<u64>().ok()));
+        let mut numbers = Vec::from_iter(digits().filter_map(|digits| digits.parse::<u64>().ok()));
         if numbers.len() < FEWEST || numbers.len() * 10 < filled().count() * 9 {
             return None;
         }

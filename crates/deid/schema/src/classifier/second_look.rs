@@ -103,13 +103,13 @@ fn is_count(column: &Candidate<'_>) -> bool {
     let numbers = || profile.cells.iter().filter_map(|cell| text::number(cell));
     let rows_with = |test: fn(&f64) -> bool| numbers().filter(test).count();
 
-    let numbers_records =
-        column.within(1.0, 20.0) == 100 && rows_with(|it| *it == 1.0) * 2 > profile.cells.len();
+    let numbers_records = column.within(1.0, 20.0) == 100
+        && rows_with(|number| *number == 1.0) * 2 > profile.cells.len();
     // Nobody is numbered 0, and few would share the lowest numbers.
     let counts_from_zero = column.numbers() >= 90
-        && rows_with(|it| *it == 0.0) >= 2
-        && rows_with(|it| (1.0..10.0).contains(it)) * 8 >= numbers().count()
-        && rows_with(|it| *it < 100.0) * 10 >= numbers().count() * 9;
+        && rows_with(|number| *number == 0.0) >= 2
+        && rows_with(|number| (1.0..10.0).contains(number)) * 8 >= numbers().count()
+        && rows_with(|number| *number < 100.0) * 10 >= numbers().count() * 9;
     header.is_number()
         && !header.is_key()
         && !header.names_provider()

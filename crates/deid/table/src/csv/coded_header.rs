@@ -27,7 +27,8 @@ pub(super) fn is_coded_header(row: &Row, below: &[&Row]) -> bool {
     }
 
     // A column without values says nothing.
-    let values = |at: usize| below.iter().map(move |row| row.cell(at)).filter(|it| !it.is_empty());
+    let values =
+        |at: usize| below.iter().map(move |row| row.cell(at)).filter(|cell| !cell.is_empty());
     let filled = codes.iter().filter(|(at, _)| values(*at).next().is_some());
     let (like, unlike): (Vec<&(usize, &str)>, Vec<_>) =
         filled.partition(|(at, code)| values(*at).any(|value| form(value).eq(form(code))));

@@ -88,8 +88,9 @@ impl Removals {
                 .filter(|(path, _)| **path == file.path || is_new_file && !paths.contains(path));
             let delivered: Vec<&Delivered> = own.flat_map(|(_, columns)| columns).collect();
             // The dictionary does not tell why it removes a number, so that may be a duration too.
-            let had_common_days =
-                delivered.iter().any(|it| it.has_common_days() || it.is_emptied && it.is_number);
+            let had_common_days = delivered
+                .iter()
+                .any(|column| column.has_common_days() || column.is_emptied && column.is_number);
             let mut own = Recalled::default();
             for column in columns(file) {
                 let is_number = column.value_type == ValueType::Number;

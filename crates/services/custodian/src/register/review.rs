@@ -248,7 +248,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if self.has_unlinked_refusal()? {
             return held("custodian.unlinked_denials");
         }
-        let holds = Vec::from_iter(self.review.holds.iter().filter(|it| it.may_refuse(dataset)));
+        let holds =
+            Vec::from_iter(self.review.holds.iter().filter(|hold| hold.may_refuse(dataset)));
         let is_about_anybody = holds.iter().any(|hold| hold.patients.is_empty());
         if is_about_anybody || !self.store.lost_changes()?.is_empty() {
             return held("custodian.unresolved_refusals");
@@ -270,7 +271,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let now_ms = self.ledger.tip()?.time_ms;
             for id in &self.review.refusers {
                 let all = database.decisions(id, self.review.batch)?;
-                let mut refusals = all.iter().filter(|it| it.kind.effect() == Effect::Deny);
+                let mut refusals =
+                    all.iter().filter(|decision| decision.kind.effect() == Effect::Deny);
                 if refusals.any(|refusal| refusal.is_in_force(&all, now_ms)) {
                     ids.insert(id.clone());
                 }

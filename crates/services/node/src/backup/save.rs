@@ -112,14 +112,16 @@ impl Folder {
     }
 
     fn save_files(&self, settings: &Settings, content: &mut Writer) -> Result<(), Refusal> {
-        let custodian = settings.releases.clone().map(|it| it.within(self.root()).folder);
+        let custodian =
+            settings.releases.clone().map(|releases| releases.within(self.root()).folder);
         let _paused =
             custodian.filter(|path| path.is_dir()).map(|path| pause(&path)).transpose()?;
 
         // Each record is saved once, under `data`. The first start moves it apart again.
         let moved = Vec::from_iter(self.records().into_iter().filter(Record::is_apart));
         let mut except = Vec::from(TRANSIENT.map(|name| self.data().join(name)));
-        except.extend(moved.iter().flat_map(|it| [it.former.clone(), it.apart.clone()]));
+        except
+            .extend(moved.iter().flat_map(|record| [record.former.clone(), record.apart.clone()]));
         save(self.root(), Part::Node, "", &except, content)?;
         for record in &moved {
             save(&record.apart, Part::Node, &format!("data/{}", record.name), &[], content)?;

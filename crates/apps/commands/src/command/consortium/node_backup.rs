@@ -66,7 +66,8 @@ pub(super) fn backup(args: &BackupArgs, console: &Console) -> Result<(), Failure
     match &stand_ins {
         Some(stand_ins) => explain_stand_ins(stand_ins, &args.dir, console),
         None => {
-            let keys = folder.backup_keys_on_host().map_err(|it| refused(&it, console))?;
+            let keys =
+                folder.backup_keys_on_host().map_err(|refusal| refused(&refusal, console))?;
             keys.iter().for_each(|key| ask_to_move(key, console));
         }
     }

@@ -121,7 +121,7 @@ impl TermsForm<'_> {
         let initial = self.terms.plan;
         if !plans.contains(&initial) {
             // The contract's own form of a listed plan takes its place.
-            if self.draft.is_hosted || builtin::all().any(|it| it.has_digest(&initial.0)) {
+            if self.draft.is_hosted || builtin::all().any(|plan| plan.has_digest(&initial.0)) {
                 plans.retain(|plan| plan_name(look, *plan) != plan_name(look, initial));
             }
             plans.push(initial);

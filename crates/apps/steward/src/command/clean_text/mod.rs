@@ -70,7 +70,7 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
             }
         };
         let answer =
-            dictionary.table(&input_name(&note.origin)).and_then(|it| it.layout.hidden_text);
+            dictionary.table(&input_name(&note.origin)).and_then(|table| table.layout.hidden_text);
         let reads_hidden = answer == Some(Inclusion::Read);
         let cleaner = NoteCleaner { cleaner, list, encoding: args.encoding, reads_hidden, tell };
         let written = write(cleaner, note, &stage.path().join(&note.name));

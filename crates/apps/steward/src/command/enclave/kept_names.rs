@@ -43,7 +43,7 @@ fn continues(old: &Table, new: &schema::Table, dictionary: &Schema) -> bool {
 
 fn has_pseudonym(file: &str) -> bool {
     let is_tag =
-        |tag: &str| tag.len() == 16 && tag.bytes().all(|it| PSEUDONYM_LETTERS.contains(&it));
+        |tag: &str| tag.len() == 16 && tag.bytes().all(|byte| PSEUDONYM_LETTERS.contains(&byte));
     stem(file).split('/').any(|part| part.rsplit_once('-').is_some_and(|(_, tag)| is_tag(tag)))
 }
 

@@ -126,7 +126,8 @@ impl Review<'_> {
     /// The same, together with the file of a sheet: both are written, or neither.
     fn save_with(&mut self, sheet_file: Option<SideFile>) -> Result<(), Failure> {
         let is_changed = self.dictionary != self.saved;
-        let Some(path) = self.args.schema.as_ref().filter(|it| is_changed || !it.exists()) else {
+        let Some(path) = self.args.schema.as_ref().filter(|path| is_changed || !path.exists())
+        else {
             return SideFile::publish(sheet_file.as_slice()).map_err(Failure::invalid);
         };
         file::update(path, sheet_file, |latest| {
