@@ -56,7 +56,9 @@ pub fn save(
     let fail = |error: PacsError| Failure::invalid(error.located(&address));
     let cancelled = interruptible();
     let pacs = Pacs::open(&address, run.memory as u64, &cancelled).map_err(fail)?;
-    let (studies, mut images, mut headless) = (pacs.studies().map_err(fail)?, 0, 0);
+    let studies = pacs.studies().map_err(fail)?;
+    let mut images = 0;
+    let mut headless = 0;
     for study in &studies {
         let to = kept.path().join(study.folder());
         std::fs::create_dir_all(&to).map_err(|error| fail(PacsError::Write(error)))?;

@@ -86,7 +86,9 @@ unsafe extern "C" fn read(
     length: c_int,
     offset: i64,
 ) -> c_int {
-    let (buffer, length, offset) = (buffer.cast::<u8>(), length as usize, offset as u64);
+    let buffer = buffer.cast::<u8>();
+    let length = length as usize;
+    let offset = offset as u64;
     // SAFETY: the file is open, and the buffer has `length` bytes, which are initialised first.
     let (blocks, buffer) = unsafe {
         buffer.write_bytes(0, length);

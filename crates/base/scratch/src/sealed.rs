@@ -153,7 +153,8 @@ impl SealedFile {
     pub(crate) fn open(file: &File) -> io::Result<Option<SealedFile>> {
         let Some(header) = Header::of_file(file)? else { return Ok(None) };
         let stored = file.metadata()?.len().saturating_sub(HEADER as u64);
-        let (pages, rest) = (stored / STORED_PAGE as u64, stored % STORED_PAGE as u64);
+        let pages = stored / STORED_PAGE as u64;
+        let rest = stored % STORED_PAGE as u64;
         let size = pages * PAGE as u64 + rest.checked_sub(TAG as u64).ok_or_else(damaged)?;
         Ok(Some(SealedFile { cipher: header.cipher()?, file: file.try_clone()?, size }))
     }
@@ -172,7 +173,8 @@ impl SealedFile {
 /// What [`Storage::seal`] was given. Bytes that are not sealed stay as they are.
 pub fn unseal(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     let Some(header) = Header::parse(&bytes) else { return Ok(bytes) };
-    let (cipher, stored) = (header.cipher()?, &bytes[HEADER..]);
+    let cipher = header.cipher()?;
+    let stored = &bytes[HEADER..];
     if stored.len().is_multiple_of(STORED_PAGE) {
         return Err(damaged());
     }

@@ -32,7 +32,8 @@ impl Unconfirmed {
     /// What is left to confirm before `plan` may release these tables. Whatever the study does not
     /// list stays in the hospital, and needs no confirmation.
     pub fn new(plan: &Plan, schema: &Schema) -> Unconfirmed {
-        let (listed, rules) = (Selection::new(plan, schema), OwnRules::new(plan));
+        let listed = Selection::new(plan, schema);
+        let rules = OwnRules::new(plan);
         let mut all = Unconfirmed::default();
         for table in schema.tables().iter().filter(|table| listed.has_table(&table.file)) {
             let columns = table.columns.iter();

@@ -257,7 +257,8 @@ impl Inspector {
             if let Some(Outcome::Withheld(reason)) = outcome
                 && reason.is_face()
             {
-                let (name, withheld) = (format!("{name} …"), Some(series_words(*reason)));
+                let name = format!("{name} …");
+                let withheld = Some(series_words(*reason));
                 if let Some(review) = &self.review {
                     review.add(PendingImage { id: series, name, withheld, preview });
                 }

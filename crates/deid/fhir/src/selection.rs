@@ -66,7 +66,8 @@ impl Filter {
         Walker::new(text, automaton, tape, skimmer, false).record()?;
 
         for entry in tape.entries.iter().filter(|entry| matches!(entry.what, What::Apply(..))) {
-            let (start, end) = (entry.value as usize, entry.end as usize);
+            let start = entry.value as usize;
+            let end = entry.end as usize;
             let token = match text.as_bytes()[start] {
                 b'"' => Token { start: start + 1, end: end - 1, escaped: entry.escaped },
                 _ => Token { start, end, escaped: false },

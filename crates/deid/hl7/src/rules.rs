@@ -437,7 +437,8 @@ impl<'a> Builder<'a> {
             .is_some_and(|rule| matches!(rule.matcher, Match::Hl7(_)));
         let is_kept = decision.fate == Fate::Keep;
         let watched = self.watches && is_kept && !by_place && may_hide(part.meaning);
-        let (Part { beside, minor, .. }, filters) = (part, self.filters(place, part)?);
+        let Part { beside, minor, .. } = part;
+        let filters = self.filters(place, part)?;
         Ok(PartRule { decision, alone, beside, minor, form, watched, filters })
     }
 

@@ -87,7 +87,8 @@ pub fn first_damage(
     letters: Option<Letters>,
     job: &Job<'_>,
 ) -> Result<Option<medveil_errors::Message>, FileError> {
-    let (mut source, mut lines) = (Records::new(input, job), Vec::new());
+    let mut source = Records::new(input, job);
+    let mut lines = Vec::new();
     while let Some(block) = source.next_block()? {
         job.check().map_err(|_| FileError::Interrupted)?;
         for (at, record) in block.records().enumerate() {

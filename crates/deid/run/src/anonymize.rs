@@ -199,7 +199,8 @@ impl Table {
         let failed = |error| DatasetError::File { file: out.display().to_string(), error };
         let unusable = |reason| DatasetError::Unusable { file: out.display().to_string(), reason };
         let staged = SideFile::shared(out, overwrite)?;
-        let (file, scratch) = (staged.path(), staged.scratch_folder());
+        let file = staged.path();
+        let scratch = staged.scratch_folder();
         let packing = match self.source.format.facts().is_delimited {
             true => Packing::of_name(out),
             false => Packing::Plain,

@@ -74,7 +74,8 @@ impl Move {
     }
 
     fn apply(&self) -> io::Result<()> {
-        let (destination, old) = (Path::new(&self.destination), self.in_home(OLD));
+        let destination = Path::new(&self.destination);
+        let old = self.in_home(OLD);
         if destination.exists() {
             match (&self.kind, self.replaces) {
                 (Kind::Folder, false) => fs::remove_dir(destination)?,

@@ -51,7 +51,8 @@ pub fn deidentify_and_approve<'a>(
     job: &Job<'_>,
     approve: &mut dyn FnMut(&RunOutcome, &mut Stage) -> Result<(), Message>,
 ) -> Result<RunOutcome, DatasetError> {
-    let (run, out) = (request.study.day(), out.into());
+    let run = request.study.day();
+    let out = out.into();
     if let Some(place) = request.plan.stale(run) {
         return Err(DatasetError::Stale { place, run: run.to_iso() });
     }

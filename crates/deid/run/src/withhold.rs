@@ -128,7 +128,8 @@ fn check(request: &Request<'_>, losses: &[Loss], dictionary: &Schema) -> Result<
         !matches!(loss.names, NameSource::Image | NameSource::Note | NameSource::Bulk)
     };
     let Some(loss) = losses.iter().filter(|_| drops_records).find(may_mark) else { return Ok(()) };
-    let (file, cause) = (loss.file.replace(char::is_control, "?"), &loss.cause);
+    let file = loss.file.replace(char::is_control, "?");
+    let cause = &loss.cause;
     let reason = phrase!(
         "{file} may mark patients whom the plan drops, so it must be repaired: {cause}",
         "{file} 可能标记了方案要剔除的患者，必须修复：{cause}"

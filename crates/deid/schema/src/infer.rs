@@ -81,7 +81,8 @@ impl Inference {
                 || classifier::names_site(&header);
             let rows = if is_compared { values.row_hashes() } else { Vec::new() };
             let glimpse = values.glimpse();
-            let (codes, distribution) = (RowCodes::new(values), Distribution::new(values));
+            let codes = RowCodes::new(values);
+            let distribution = Distribution::new(values);
             let months =
                 (column.kind == Some(Kind::EventDate)).then(|| RowCodes::of_months(values));
             let values = KeyValues::new(values);

@@ -166,7 +166,9 @@ impl Table {
     pub fn is_layout_only(&self) -> bool {
         let is_stated = self.name.is_some() || !self.layout.is_empty();
         is_stated && self.columns.is_empty() && {
-            let (file, name, layout) = (self.file.clone(), self.name.clone(), self.layout.clone());
+            let file = self.file.clone();
+            let name = self.name.clone();
+            let layout = self.layout.clone();
             *self == Table { file, name, layout, ..Table::default() }
         }
     }
@@ -190,7 +192,8 @@ impl FromStr for CellRange {
         let span = |first: Option<u32>, last: Option<u32>| {
             first.map_or(0, |first| first - 1)..last.unwrap_or(u32::MAX)
         };
-        let (rows, columns) = (span(top, bottom), span(left, right));
+        let rows = span(top, bottom);
+        let columns = span(left, right);
         if rows.is_empty() || columns.is_empty() {
             return Err(INVALID);
         }

@@ -59,7 +59,9 @@ pub(crate) fn is_hidden_tag(tag: &BytesStart<'_>, size: &str) -> bool {
 pub(crate) fn of_open_document(file: Content) -> Result<Vec<HiddenLines>, SheetError> {
     let mut zip = ZipArchive::new(BufReader::new(file)).map_err(|_| damaged())?;
     let content = zip.by_name("content.xml").map_err(|_| damaged())?;
-    let (mut sheets, mut row, mut column) = (Vec::<HiddenLines>::new(), 0_u32, 0_u32);
+    let mut sheets = Vec::<HiddenLines>::new();
+    let mut row = 0_u32;
+    let mut column = 0_u32;
     each(&mut Reader::from_reader(BufReader::new(content)), "", |tag| {
         let (lines, next, repeated) = match (tag.local_name().as_ref(), sheets.last_mut()) {
             ("table", _) => {
@@ -123,7 +125,8 @@ fn of_old_sheet(stream: &mut (impl BufRead + Seek), start: u32) -> io::Result<Hi
 
 /// Passes on the records of one part of the stream. A chart is a part within that of its sheet.
 fn each_record(stream: &mut impl BufRead, mut found: impl FnMut(u16, &[u8])) -> io::Result<()> {
-    let (mut depth, mut data) = (0, Vec::new());
+    let mut depth = 0;
+    let mut data = Vec::new();
     while !stream.fill_buf()?.is_empty() {
         let mut head = [0; 4];
         stream.read_exact(&mut head)?;

@@ -107,7 +107,8 @@ impl Tables {
     /// Checks the columns after the last row. Groups of columns with blank ones between them are
     /// separate tables, unless their rows show that they are one.
     pub(crate) fn check_beside(&self) -> Result<(), SheetError> {
-        let (mut table, mut start) = (Vec::new(), 0);
+        let mut table = Vec::new();
+        let mut start = 0;
         for group in self.columns.split(|cells| cells.count == 0) {
             // A title or a remark is not a table.
             if group.iter().filter(|cells| cells.count >= 2).count() >= 2 {
@@ -136,7 +137,8 @@ fn continues(left: &[ColumnCells], right: &[ColumnCells]) -> bool {
         let fullest = group.iter().max_by_key(|cells| (cells.count, Reverse(cells.last)));
         fullest.map_or(0, |cells| cells.last)
     };
-    let (top, bottom) = (header_row(left), last_row(left));
+    let top = header_row(left);
+    let bottom = last_row(left);
     let records = bottom.saturating_sub(top);
     let is_repeated = left.iter().any(|cells| cells.header == right[0].header);
     if records < FEWEST_RECORDS || header_row(right) != top || is_repeated {

@@ -47,7 +47,8 @@ impl Binding {
         };
 
         // While the link is a guess, a row leaves only if it is nobody's who has withdrawn.
-        let (schema, table) = (model.extract.schema(), &model.table);
+        let schema = model.extract.schema();
+        let table = &model.table;
         let may_hide_patients = schema.may_hide_patients(table);
         let mut refused =
             Vec::from_iter(refused.iter().map(|row| row.unwrap_or(may_hide_patients)));

@@ -343,7 +343,8 @@ fn changed_columns(plan: &Plan, file: &SchemaFile, found: &Schema) -> Vec<(Colum
         if protects_as_well(plan, registered, old, new) {
             return Some((new.clone(), Vec::new()));
         }
-        let (before, after) = (change(plan, registered, old), change(plan, registered, new));
+        let before = change(plan, registered, old);
+        let after = change(plan, registered, new);
         if before == Change::Kept && after != Change::Kept {
             let mut emptied = old.clone();
             emptied.remove = true;
@@ -408,7 +409,8 @@ fn protects_as_well(plan: &Plan, table: &Table, old: &Column, new: &Column) -> b
     if old.is_confirmed() && old.known_as.is_some() && new.known_as != old.known_as {
         return new.remove;
     }
-    let (before, after) = (change(plan, table, old), change(plan, table, new));
+    let before = change(plan, table, old);
+    let after = change(plan, table, new);
     // A privacy model may still generalise a quasi-identifier that the rules keep.
     let was_unprotected = before == Change::Kept
         && old.kind.is_none_or(|kind| kind.class() != Class::QuasiIdentifier);

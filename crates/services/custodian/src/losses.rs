@@ -56,7 +56,8 @@ impl SourceLosses {
         let unopened = |_| Reason::Source { fault: "an image cannot be opened".into() };
         let mut open = lost_images(folder, sources, &job).map_err(unopened)?;
         let parts = missing_parts(folder, sources);
-        let (images, tables) = (open.len(), parts.len());
+        let images = open.len();
+        let tables = parts.len();
         let mut needed = Vec::new();
         if !parts.is_empty() {
             let dictionary = read_dictionary(&settings.plans, label)?;

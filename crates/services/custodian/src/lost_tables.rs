@@ -48,7 +48,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             .map_err(|error| Reason::Source { fault: error.to_string() })?;
         let losses: Vec<Message> =
             reading.losses.iter().cloned().chain(tables.messages()).collect();
-        let (input, sources) = (rest.path(), live(rest.path())?);
+        let input = rest.path();
+        let sources = live(rest.path())?;
         self.take_reading(&Reading {
             input,
             sources: &sources,

@@ -25,7 +25,8 @@ pub(crate) struct Draft {
 /// `ids` has the patients of each file.
 pub(crate) fn draft(files: &[SchemaFile], ids: &[Vec<Option<String>>], patient: &str) -> Draft {
     let names = PublicNames::new(ids);
-    let (mut draft, mut seen) = (Draft::default(), BTreeSet::new());
+    let mut draft = Draft::default();
+    let mut seen = BTreeSet::new();
     for (file, ids) in files.iter().zip(ids) {
         let is_table = file.layout().is_some_and(Layout::is_table);
         let table = names.table(file, ids);

@@ -67,7 +67,8 @@ impl Services {
         let channels = Channels::open(opened, node)?;
         let alerts = Alerts::start(opened, node)?;
         let start_notifiers = |custody| {
-            let (organisation, data) = (opened.settings.organisation, opened.folder.data());
+            let organisation = opened.settings.organisation;
+            let data = opened.folder.data();
             let mut tasks = channels.start(node, custody);
             let follower = administrators::follow(node.clone(), organisation, data);
             tasks.push(("administrators", tokio::spawn(follower)));
@@ -86,7 +87,8 @@ impl Services {
         tasks.push(("acting key", tokio::spawn(crate::agent::rotation::run(agent.clone()))));
         let folder = opened.folder.clone();
         tasks.push(("releases", custodian::start(folder, releases, &agent, &custody)));
-        let (tasks, notifiers) = (watched(tasks), start_notifiers(Some(&custody)));
+        let tasks = watched(tasks);
+        let notifiers = start_notifiers(Some(&custody));
         Ok(Self { agent: Some(agent), custody: Some(custody), alerts, tasks, notifiers })
     }
 

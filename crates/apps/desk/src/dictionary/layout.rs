@@ -52,7 +52,8 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 }
 
 async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Result<Response, FailurePage> {
-    let (look, revision) = (&visitor.look, work.draft().0);
+    let look = &visitor.look;
+    let revision = work.draft().0;
     let editor = editor(visitor, work).await?;
     let title = look.say("Layout and name", "布局与名称");
     Ok(visitor.page(title).status(attempt.status()).body(html! {
@@ -89,7 +90,8 @@ fn fields(
     let mut stated = editor.layout(&place.file).settings();
     stated.extend(editor.name(&place.file).map(|name| (NAME, name)));
     html! { @for (setting, values) in settings().filter(|(setting, _)| place.takes(setting)) {
-        @let current = stated.iter().find(|it| it.0 == setting).map_or("", |it| it.1.as_str());
+        @let found = stated.iter().find(|(name, _)| *name == setting);
+        @let current = found.map_or("", |(_, value)| value.as_str());
         @let shown = typed.and_then(|typed| typed.find(setting)).unwrap_or(current);
         (form::was(setting, current))
         label {
@@ -115,7 +117,8 @@ async fn save(
     Form(fields): Form<Fields>,
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
-    let (mut editor, file) = (editor(&visitor, &work).await?, decode(fields.get("file")));
+    let mut editor = editor(&visitor, &work).await?;
+    let file = decode(fields.get("file"));
     let stated = settings().try_for_each(|(setting, _)| match fields.changed(setting) {
         None => Ok(()),
         Some("") => editor.state(&file, setting, StatedLayout::AUTO),

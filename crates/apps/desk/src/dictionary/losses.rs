@@ -24,7 +24,8 @@ pub(super) fn routes() -> Router<Desk> {
 }
 
 pub(super) fn panel(look: &Look, work: &Work, scan: &Scan) -> Markup {
-    let ((revision, draft), losses) = (work.draft(), all(work, scan));
+    let (revision, draft) = work.draft();
+    let losses = all(work, scan);
     let is_open = |loss: &Loss| loss.accepted_by(&draft.dictionary).is_none();
     html! { @if !losses.is_empty() {
         form #losses .panel method="post" action=(work.url("/losses")) {

@@ -28,7 +28,8 @@ impl KeptUpload {
         self.delete();
         self.folder.parent().map(fs::create_dir_all).transpose()?;
         private::create_folder(&self.folder)?;
-        let (storage, partial) = (self.new_key()?, self.folder.join("partial"));
+        let storage = self.new_key()?;
+        let partial = self.folder.join("partial");
         copy_numbered(inputs, &partial, &storage)
             .and_then(|()| fs::rename(&partial, self.folder.join(COMPLETE)))
             .inspect_err(|_| self.delete())
@@ -58,7 +59,8 @@ impl KeptUpload {
         SealKey::new(secret.as_slice().try_into().map_err(io::Error::other)?);
         let names = medveil_scratch::read(files.join(NAMES))?;
         for (number, name) in serde_json::from_slice::<Vec<PathBuf>>(&names)?.iter().enumerate() {
-            let (from, to) = (files.join(number.to_string()), inputs.join(name));
+            let from = files.join(number.to_string());
+            let to = inputs.join(name);
             to.parent().map(fs::create_dir_all).transpose()?;
             fs::hard_link(&from, &to).or_else(|_| fs::copy(&from, &to).map(drop))?;
         }

@@ -258,7 +258,8 @@ impl<L: Args> Success<'_, L> {
 
 /// Names the plan and the folder, both of which have defaults.
 fn choices(out: &Path, plan: &Plan, console: &Console) {
-    let (name, out) = (&plan.head.name, out.display());
+    let name = &plan.head.name;
+    let out = out.display();
     console.warn(console.say(
         format!("Written to the folder `{out}`, under the plan `{name}`:"),
         format!("已按方案 `{name}` 写入文件夹 `{out}`："),

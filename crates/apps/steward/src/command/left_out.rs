@@ -56,7 +56,8 @@ pub(super) fn print_unreleased(released: &Released, console: &Console) {
 /// Prints each unreadable file with its reason, and then the files without data.
 pub(super) fn print_unscanned(found: &ScannedInputs, console: &Console) {
     for loss in &found.unreadable {
-        let (name, reason) = (&loss.file, loss.cause.in_language(console.language()));
+        let name = &loss.file;
+        let reason = loss.cause.in_language(console.language());
         console.warn(format_args!("{name}: {}{reason}", console.text("not read: ", "未读取：")));
     }
     let reason = console.text("not a data file, skipped", "不是数据文件，已跳过");

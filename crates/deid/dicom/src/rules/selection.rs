@@ -64,7 +64,8 @@ impl Selection {
         if self.0.is_empty() {
             return Ok(false);
         }
-        let (filters, letters) = (&self.0[..], &set.letters);
+        let filters = &self.0[..];
+        let letters = &set.letters;
         Search { filters, source, letters, path: Vec::new(), met }.elements(set.elements)
     }
 }
@@ -111,7 +112,8 @@ impl Search<'_> {
         encoding: Encoding,
         elements: &mut Vec<(Element, usize)>,
     ) -> Result<usize, ImageError> {
-        let (mut at, limit) = (item.value, item.end.unwrap_or(limit));
+        let mut at = item.value;
+        let limit = item.end.unwrap_or(limit);
         while at < limit {
             let element = encoding.element(self.source, at, limit)?;
             if element.tag == ITEM_END {

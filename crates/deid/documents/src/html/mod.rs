@@ -83,7 +83,8 @@ pub(crate) fn extract(html: &str, mut out: Draft) -> Draft {
 fn style_sheet(html: &str) -> StyleSheet {
     let mut emitter = DefaultEmitter::default();
     emitter.naively_switch_states(true);
-    let (mut sheet, mut is_in_sheet) = (StyleSheet::default(), false);
+    let mut sheet = StyleSheet::default();
+    let mut is_in_sheet = false;
     for Ok(token) in Tokenizer::new_with_emitter(html, emitter) {
         match token {
             Token::StartTag(tag) => {

@@ -68,7 +68,8 @@ fn fit(form: &Dict<'_>, rectangle: [f64; 4]) -> Matrix {
     let own = form.get("BBox").unwrap_or(rectangle);
     let from = Shape::rectangle(own, form.get("Matrix").unwrap_or(IDENTITY)).bounds();
     let to = Shape::rectangle(rectangle, IDENTITY).bounds();
-    let (across, up) = (to.size().0 / from.size().0, to.size().1 / from.size().1);
+    let across = to.size().0 / from.size().0;
+    let up = to.size().1 / from.size().1;
     [across, 0.0, 0.0, up, to.0[0] - from.0[0] * across, to.0[1] - from.0[1] * up]
 }
 

@@ -103,7 +103,8 @@ impl Canvas {
         // Some fonts have a scale of their own, and then all sizes are tiny.
         let has_true_sizes = self.glyphs.iter().any(|glyph| glyph.size() >= 4.0 * MIN_SIZE);
 
-        let (mut passages, mut was_hidden) = (0, false);
+        let mut passages = 0;
+        let mut was_hidden = false;
         for glyph in &self.glyphs {
             let is_on_page =
                 glyph.clip.is_some_and(|clip| clip.within(page).contains(glyph.at(0.3)));
@@ -130,7 +131,8 @@ impl Canvas {
     ) -> Result<bool, DocumentError> {
         // A mere line through a glyph does not reach both points.
         let points = [glyph.at(0.2), glyph.at(0.45)];
-        let (mut backdrop, mut is_covered) = (Some(Colour::WHITE), false);
+        let mut backdrop = Some(Colour::WHITE);
+        let mut is_covered = false;
         let mut is_in_picture = false;
         for (depth, patch) in self.patches.iter().enumerate() {
             if !points.iter().any(|point| patch.bounds.contains(*point)) {
@@ -187,7 +189,8 @@ impl Patch {
 
     /// Whether an image is large enough for a scanned page, or for one of its strips.
     fn is_scan(&self, page: Bounds) -> bool {
-        let ((width, height), (page_width, page_height)) = (self.bounds.size(), page.size());
+        let (width, height) = self.bounds.size();
+        let (page_width, page_height) = page.size();
         width * height > page_width * page_height / 2.0 || width > 0.95 * page_width
     }
 }

@@ -97,9 +97,11 @@ impl<'a> Interpreter<'a> {
         depth: usize,
     ) -> Result<(), DocumentError> {
         let (mut instructions, mut saved) = (UntypedIter::new(content), Vec::new());
-        let (mut path, mut clips) = (Shape::default(), false);
+        let mut path = Shape::default();
+        let mut clips = false;
         // For each open section of marked content, whether it is switched off.
-        let (mut sections, is_form_off) = (Vec::new(), state.brush.is_off);
+        let mut sections = Vec::new();
+        let is_form_off = state.brush.is_off;
         while let Some(instruction) = instructions.next() {
             let number = |operand: &Object<'_>| Some(operand.clone().into_number()?.as_f64());
             let numbers: Vec<f64> = instruction.operands().filter_map(number).collect();
@@ -117,7 +119,8 @@ impl<'a> Interpreter<'a> {
                     end @ (b"n" | b"S" | b"s" | b"f" | b"F" | b"f*" | b"B" | b"B*" | b"b" | b"b*"),
                     _,
                 ) => {
-                    let (shape, before) = (std::mem::take(&mut path), state.clone());
+                    let shape = std::mem::take(&mut path);
+                    let before = state.clone();
                     if std::mem::take(&mut clips) {
                         state.brush.clip_to(&shape);
                     }

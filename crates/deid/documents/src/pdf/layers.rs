@@ -35,7 +35,8 @@ impl Layers {
         let list = owner.get::<Array<'_>>("OCGs").unwrap_or_default();
         let layers = list.iter::<Dict<'_>>().chain(owner.get("OCGs"));
         let off: Vec<bool> = layers.map(|layer| is_off(&layer)).collect();
-        let (any_off, any_on) = (off.contains(&true), off.contains(&false));
+        let any_off = off.contains(&true);
+        let any_on = off.contains(&false);
         match &*name(owner, "P") {
             "AllOn" => any_off,
             "AllOff" => any_on,

@@ -70,8 +70,10 @@ impl Shape {
     pub(super) fn strokes(&self, width: f64) -> impl Iterator<Item = Shape> {
         let lines = self.outlines.iter().flat_map(|outline| outline.windows(2));
         lines.filter(|line| line[0] != line[1]).map(move |line| {
-            let ((x0, y0), (x1, y1)) = (line[0], line[1]);
-            let (dx, dy) = (x1 - x0, y1 - y0);
+            let (x0, y0) = line[0];
+            let (x1, y1) = line[1];
+            let dx = x1 - x0;
+            let dy = y1 - y0;
             let across = width / (dx * dx + dy * dy).sqrt();
             Shape::rectangle([0.0, -0.5, 1.0, 0.5], [dx, dy, -dy * across, dx * across, x0, y0])
         })

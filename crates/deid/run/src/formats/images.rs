@@ -233,7 +233,8 @@ impl RecodableFormat for ImageRun {
         keys: &FileKeys,
         job: &Job<'_>,
     ) -> Result<bool, DatasetError> {
-        let (suite, invalid) = (request.study.suite(), on_damage(request));
+        let suite = request.study.suite();
+        let invalid = on_damage(request);
         let terms = Terms { executor: &self.executor, suite, keys, invalid };
         medveil_dicom::dry_run(&source.images, &terms, job)?;
         Ok(true)
@@ -262,7 +263,8 @@ impl RecordFormat for ImageRun {
         let folder = place.0.join(&source.name);
         fs::create_dir_all(&folder)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
-        let (suite, invalid) = (request.study.suite(), on_damage(request));
+        let suite = request.study.suite();
+        let invalid = on_damage(request);
         let terms = Terms { executor: &self.executor, suite, keys, invalid };
         // A dry run has counted them too.
         self.executor.take_lost_documents();
@@ -355,7 +357,8 @@ fn losses(images: &[Image], withheld: &[(String, Reason)]) -> Vec<Loss> {
 fn notes(withheld: &[(String, Reason)]) -> Vec<Words> {
     let note = |(name, reason): &(String, Reason)| {
         let Reason::Pixels(shown) = reason else { return None };
-        let (name, Words { en, zh }) = (name.escape_debug(), shown.words());
+        let name = name.escape_debug();
+        let Words { en, zh } = shown.words();
         let words = words!("withheld: {name}: {en}", "未发布：{name}：{zh}");
         damage(*reason).is_none().then_some(words)
     };

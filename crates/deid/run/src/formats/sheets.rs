@@ -36,8 +36,12 @@ pub(crate) fn add(
     }
 
     let of_book = StatedLayout { sheet: None, ..sources.layout_of(&book_file(name)) };
-    let (mut tables, mut remarks, mut added) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut hidden, mut skipped, mut skips_table) = (Vec::new(), Vec::new(), false);
+    let mut tables = Vec::new();
+    let mut remarks = Vec::new();
+    let mut added = Vec::new();
+    let mut hidden = Vec::new();
+    let mut skipped = Vec::new();
+    let mut skips_table = false;
     for sheet in sheets {
         // What is stated about a workbook is about the sheets that a person sees.
         let own = sources.layout_of(&sheet_file(name, &sheet.name));
@@ -131,8 +135,9 @@ fn fill(source: &mut Source, mut table: SpooledTable, is_as_seen: bool) -> io::R
         table.hidden_columns.clear();
     }
 
-    let (mut text, blank, hidden) =
-        (SpoolFile::new(table.text), table.blank_columns, table.hidden_rows);
+    let mut text = SpoolFile::new(table.text);
+    let blank = table.blank_columns;
+    let hidden = table.hidden_rows;
     if !blank.is_empty() {
         let is_filled = |column| blank.binary_search(&column).is_err();
         text = cut(text.open(), b',', |_| RowFate::Copied, is_filled)?.text;

@@ -53,7 +53,8 @@ impl Converted {
         scratch: &Path,
     ) -> Result<Option<Converted>, SourceError> {
         let (mut all, mut tables) = (Sources::default(), BTreeSet::new());
-        let (mut links, layouts) = (Vec::new(), &Layouts::new(dictionary));
+        let mut links = Vec::new();
+        let layouts = &Layouts::new(dictionary);
         for input in inputs {
             let found = discover_plain(std::slice::from_ref(input))?;
             let mut entries = Vec::new();
@@ -195,7 +196,9 @@ fn write_rows(source: &Source, file: impl io::Write + Send) -> io::Result<()> {
         cancelled: &AtomicBool::new(false),
         progress: &|_| (),
     };
-    let (mut out, mut line, mut written) = (BufWriter::new(file), Vec::new(), Ok(()));
+    let mut out = BufWriter::new(file);
+    let mut line = Vec::new();
+    let mut written = Ok(());
     let read = source.read_rows(&job, &mut |cells| {
         line.clear();
         for (at, cell) in cells.iter().enumerate() {

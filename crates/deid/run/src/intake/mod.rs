@@ -92,7 +92,8 @@ pub(super) fn list_stated(
 pub(super) fn list_leniently(inputs: &[PathBuf], layouts: Layouts) -> Sources {
     let mut sources = Sources { layouts: layouts.into(), ..Sources::default() };
     for input in inputs {
-        let (scope, rules) = (Scope::ByContent, &declared::rules(input));
+        let scope = Scope::ByContent;
+        let rules = &declared::rules(input);
         let added =
             Intake { scope, as_stored: false, rules, sources: &mut sources }.add_input(input);
         if let Some(error) = added.err().filter(|_| stored_path(input).is_file()) {
@@ -241,7 +242,8 @@ impl Intake<'_> {
                 continue;
             }
             let name = format!("{prefix}{}", readable(file));
-            let (path, stored) = (paths::join(folder, file), paths::join(place, &listed));
+            let path = paths::join(folder, file);
+            let stored = paths::join(place, &listed);
             match fs::metadata(&stored) {
                 Ok(_) if crate::secret_files::is_folder_of_records(&path) => {}
                 Ok(_) if file == INCOMPLETE_FOLDER => {

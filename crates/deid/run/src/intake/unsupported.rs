@@ -51,7 +51,8 @@ pub(super) fn withhold(sources: &mut Sources) -> Result<(), SourceError> {
         }
         first.get_or_insert_with(error);
         if is_clinical_record(format) {
-            let (name, size) = (source.name.clone(), source.size);
+            let name = source.name.clone();
+            let size = source.size;
             sources.unreadable.push(UnreadableFile { name, size, error: error() });
         } else {
             sources.explain(&source.name, explanation(format));

@@ -33,8 +33,12 @@ pub(crate) fn cut(
     has_column: impl Fn(usize) -> bool,
 ) -> io::Result<Cut> {
     let mut out = BufWriter::new(Spool::temporary());
-    let (mut buffer, mut at, mut has_ended) = (Vec::new(), 0, false);
-    let (mut fields, mut rows, mut values) = (Vec::new(), 0, 0);
+    let mut buffer = Vec::new();
+    let mut at = 0;
+    let mut has_ended = false;
+    let mut fields = Vec::new();
+    let mut rows = 0;
+    let mut values = 0;
     for number in 0.. {
         // With the longest record ahead, the end of the buffer cuts no quoted cell.
         if !has_ended && buffer.len() - at < MAX_RECORD {
@@ -47,7 +51,9 @@ pub(crate) fn cut(
         let row = &buffer[at..];
         at += split(row, delimiter, &mut fields);
 
-        let (fate, values_before, mut is_first) = (fate(number), values, true);
+        let fate = fate(number);
+        let values_before = values;
+        let mut is_first = true;
         for (column, field) in fields.iter().enumerate() {
             let cell = &row[field.clone()];
             if fate != RowFate::Copied || !has_column(column) {

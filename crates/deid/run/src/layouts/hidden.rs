@@ -44,7 +44,8 @@ impl Hidden {
 
     /// One sentence for each part. They name no file, and so may enter a report.
     pub fn notes(&self) -> Vec<Words> {
-        let (count, outside) = (self.rows, self.outside);
+        let count = self.rows;
+        let outside = self.outside;
         let rows = counted(count, "row is", "rows are");
         let [columns, sheets] = [&self.columns, &self.sheets].map(|names| list(names, 12));
         let notes = [
@@ -227,7 +228,8 @@ pub(crate) fn unanswered_documents(sources: &[Source]) -> Option<Words> {
     let open = Vec::from_iter(open.filter(|source| has_hidden_text(source)));
     let advice = open.first()?.advice_on_text();
     let names = Vec::from_iter(open.iter().map(|source| source.input_name().to_owned()));
-    let (note, names) = (text_note(), list(&names, 12));
+    let note = text_note();
+    let names = list(&names, 12);
     Some(Words {
         en: format!("{}: {}; {}", names.en, note.en, advice.en),
         zh: format!("{}：{}；{}", names.zh, note.zh, advice.zh),
@@ -242,7 +244,8 @@ fn advice(statement: &str) -> Words {
 }
 
 fn stop(source: &Source, cause: Words) -> Message {
-    let (cause, file) = (Message::from(cause), source.input_name().escape_debug().to_string());
+    let cause = Message::from(cause);
+    let file = source.input_name().escape_debug().to_string();
     let advice = Message::from(source.advice_on_hidden().unwrap_or_default());
     message!("workbook.hidden", "{file}: {cause}; {advice}", "{file}：{cause}；{advice}")
 }

@@ -107,7 +107,8 @@ pub(crate) fn follow(source: &mut Source) -> io::Result<()> {
 /// Replaces the text of a source by that of a range, in the encoding of its release.
 fn crop(source: &mut Source, range: &CellRange) -> io::Result<()> {
     const HEAD: usize = 1 << 20;
-    let (mut content, mut head) = (source.content()?, Vec::new());
+    let mut content = source.content()?;
+    let mut head = Vec::new();
     let is_whole = content.by_ref().take(HEAD as u64).read_to_end(&mut head)? < HEAD;
     let hints = source.hints(declared::reading().0);
     let dialect = Dialect::detect(&head, is_whole, hints).map_err(invalid)?;

@@ -33,7 +33,8 @@ impl<'a> NameParts<'a> {
             has_period: false,
             is_dated: false,
         };
-        let (mut before, mut is_after_subject) = ("", false);
+        let mut before = "";
+        let mut is_after_subject = false;
         for (at, &(token, is_joined)) in all.iter().enumerate() {
             let after = all.get(at + 1).map_or("", |(token, _)| *token);
             let word = token.strip_prefix(['年', '月', '日']).filter(|_| is_number(before));

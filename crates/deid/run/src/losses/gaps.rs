@@ -34,7 +34,8 @@ impl Loss {
 
     /// That of the pixels of these images. It is one loss, since an export may lack all on purpose.
     pub(super) fn of_pixels(images: &[Image]) -> Option<Loss> {
-        let (count, first) = (images.len(), images.first()?.name.replace(char::is_control, "?"));
+        let count = images.len();
+        let first = images.first()?.name.replace(char::is_control, "?");
         let cause = message!(
             "dicom.truncated",
             "images without pixel data, of which only the attributes can leave: {count}, such as \

@@ -256,7 +256,8 @@ fn columns_name_people(source: &Source) -> Option<bool> {
 fn resources_name_people(source: &Source) -> Option<bool> {
     let marks =
         ["\"family\"", "\"given\"", "\"telecom\"", "\"birthDate\""].map(memmem::Finder::new);
-    let (mut input, mut line) = (BufReader::new(source.content().ok()?), Vec::new());
+    let mut input = BufReader::new(source.content().ok()?);
+    let mut line = Vec::new();
     while input.by_ref().take(1 << 24).read_until(b'\n', &mut line).ok()? > 0 {
         if marks.iter().any(|mark| mark.find(&line).is_some()) {
             return Some(true);

@@ -102,7 +102,8 @@ pub(crate) fn take_probed(
 
 /// The damaged images, and one loss for those without pixels.
 pub(crate) fn in_images(images: &[Image], job: &Job<'_>) -> Result<Vec<Loss>, DatasetError> {
-    let (mut losses, mut without_pixels) = (Vec::new(), Vec::new());
+    let mut losses = Vec::new();
+    let mut without_pixels = Vec::new();
     medveil_dicom::find_damaged(images, job, &mut |image, error| match error.fault {
         medveil_dicom::Fault::NoPixels => without_pixels.push(image.clone()),
         _ => losses.push(Loss::of_image(image, error.to_message())),
@@ -163,7 +164,8 @@ pub fn damaged_tables(
     dictionary: &Schema,
     job: &Job<'_>,
 ) -> Result<Vec<Loss>, DatasetError> {
-    let (layouts, mut losses) = (Layouts::new(dictionary), Vec::new());
+    let layouts = Layouts::new(dictionary);
+    let mut losses = Vec::new();
     for source in sources.iter().filter(|source| source.format.table().is_some()) {
         // A table with a stated layout is converted before it is registered.
         let mut source = Source { layout: layouts.layout(&source.name), ..source.clone() };
@@ -209,9 +211,11 @@ pub(crate) fn scan_readable(
     job: &Job<'_>,
 ) -> Result<(Vec<Scanned>, ScannedInputs), DatasetError> {
     let mut found = prepare::list(inputs, Layouts::new(dictionary), job.hints.delimiter, false)?;
-    let (mut unreadable, mut first_error) = (take_listed(&mut found, dictionary.tables()), None);
+    let mut unreadable = take_listed(&mut found, dictionary.tables());
+    let mut first_error = None;
     unreadable.extend(gaps::take(&mut found)?);
-    let (mut files, mut sources) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut sources = Vec::new();
     for mut source in found.files {
         source.hidden.text = !is_read(source.layout.hidden_text) && has_hidden_text(&source);
         match scan_checked(&source, options, job) {
@@ -257,7 +261,8 @@ fn probe(
     let checked = match source.format {
         Format::Text => texts::check_readable(source, job).map(|()| None),
         Format::Hl7 => {
-            let (input, letters) = (content(source)?, messages::letters(&source.job(job)));
+            let input = content(source)?;
+            let letters = messages::letters(&source.job(job));
             medveil_hl7::first_damage(input, letters, job)
                 .map_err(|error| DatasetError::Hl7 { file: file.clone(), error })
         }

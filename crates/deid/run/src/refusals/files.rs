@@ -74,7 +74,8 @@ fn is_refused_text(request: &Request<'_>, source: &Source, job: &Job<'_>) -> boo
     if let Some(notes) = plan.notes {
         return study.refusers().contains(study.patient(&text_names::patient(notes, source)));
     }
-    let (mut in_path, exclusion) = (path_numbers(source), study.refusers().exclusion());
+    let mut in_path = path_numbers(source);
+    let exclusion = study.refusers().exclusion();
     let is_dropped = |number: &str| study.refusers().is_dropped(study.patient(number));
     let Some(patient) = &source.patient else {
         let is_refused = |number: &str| {

@@ -28,7 +28,8 @@ impl<'a> TableFiles<'a> {
     pub(super) fn new(models: &[Table], sources: &'a [Source]) -> TableFiles<'a> {
         let by_name = BTreeMap::from_iter(sources.iter().map(|source| (&source.name, source)));
         let sources = Vec::from_iter(models.iter().map(|model| by_name.get(&model.file).copied()));
-        let (mut named, mut hidden) = (Vec::new(), BTreeSet::new());
+        let mut named = Vec::new();
+        let mut hidden = BTreeSet::new();
         for (at, (model, source)) in models.iter().zip(&sources).enumerate() {
             let Some(source) = *source else { continue };
             named.extend((!reads_file_name(model)).then_some(source));
@@ -50,7 +51,8 @@ impl<'a> TableFiles<'a> {
     }
 
     pub(super) fn notes(&self) -> Vec<Words> {
-        let (mut notes, mut renamed) = (Vec::new(), Vec::new());
+        let mut notes = Vec::new();
+        let mut renamed = Vec::new();
         for source in self.sources.iter().flatten() {
             let file = source.input_name();
             let hidden = source.hidden.notes().into_iter().chain(source.advice_on_hidden());

@@ -151,7 +151,8 @@ pub(crate) fn withhold_open(
         return;
     }
 
-    let (evidence, mut places) = (OpenColumns::new(model, samples, findings), Vec::new());
+    let evidence = OpenColumns::new(model, samples, findings);
+    let mut places = Vec::new();
     for (index, table) in model.tables().iter().enumerate() {
         let sampled = samples.headers(&table.file).len();
         for (at, column) in table.columns.iter().enumerate().take(sampled) {
@@ -175,7 +176,8 @@ pub(crate) fn withhold_open(
     }
     let Some(&(first, _)) = places.first() else { return };
 
-    let (mut tables, mut names) = (model.tables().to_vec(), Vec::new());
+    let mut tables = model.tables().to_vec();
+    let mut names = Vec::new();
     for (index, at) in places {
         let table = &mut tables[index];
         (table.columns[at].open, table.columns[at].remove) = (true, true);

@@ -29,7 +29,8 @@ pub(super) fn exists(file: &RecordFile) -> bool {
 /// Undoes the delivery if its release is still waiting, and otherwise finishes it. The caller holds
 /// the lock. Each part can be repeated, should this be killed as well.
 pub(super) fn settle(file: &RecordFile) -> io::Result<()> {
-    let (note, next) = (file.sibling(MOVE), file.sibling(NEXT));
+    let note = file.sibling(MOVE);
+    let next = file.sibling(NEXT);
     let placement: Placement = serde_json::from_slice(&fs::read(&note)?)?;
     let [ready, old, destination] =
         [&placement.ready, &placement.old, &placement.destination].map(Path::new);

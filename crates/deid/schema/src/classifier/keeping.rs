@@ -222,7 +222,8 @@ fn names_place(value: &str) -> bool {
 fn may_be_degrees(field: &Field) -> bool {
     let is_precise = |value: &str| value.split_once('.').is_some_and(|(_, rest)| rest.len() >= 4);
     let numbers = || field.glimpse.texts().filter_map(text::number).map(f64::abs);
-    let (low, high) = (numbers().fold(f64::MAX, f64::min), numbers().fold(0.0, f64::max));
+    let low = numbers().fold(f64::MAX, f64::min);
+    let high = numbers().fold(0.0, f64::max);
     field.glimpse.percent(is_precise) >= 70 && low >= 2.0 && high <= 180.0 && high <= 1.25 * low
 }
 

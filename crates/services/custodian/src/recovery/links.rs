@@ -66,7 +66,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// Whether a handle has refused something, and its patient is unknown.
     pub(crate) fn has_unlinked_refusal(&self) -> Result<bool, CustodianError> {
-        let (unlinked, height) = (self.store.unlinked()?, self.ledger.tip()?.height);
+        let unlinked = self.store.unlinked()?;
+        let height = self.ledger.tip()?.height;
         let ledger = prefetch(&self.ledger, unlinked.iter().copied())?;
         let has_register = self.posted_register()?.is_some();
         for handle in unlinked {

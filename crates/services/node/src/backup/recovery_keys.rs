@@ -170,7 +170,8 @@ impl Folder {
     ) -> Option<(PublicKey, PathBuf)> {
         // Whoever carries a folder of backups away must not get their key with it. A folder
         // around the node's own has all its secrets anyway.
-        let (backups, root) = (backups.canonicalize().ok()?, self.root().canonicalize().ok()?);
+        let backups = backups.canonicalize().ok()?;
+        let root = self.root().canonicalize().ok()?;
         let is_apart = |path: &PathBuf| !path.starts_with(&backups) || root.starts_with(&backups);
         let mut files = self.spare_files(settings, genesis).into_iter().filter(is_apart);
         files.find_map(|path| Some((read_or_create(&path, genesis).ok()?, path)))

@@ -71,7 +71,8 @@ impl Folder {
     }
 
     fn write_backup(&self, out: &Path) -> Result<Saved, Refusal> {
-        let (settings, genesis) = (self.settings()?, self.genesis()?);
+        let settings = self.settings()?;
+        let genesis = self.genesis()?;
         require_absent(out)?;
         let parent = out.parent().unwrap_or(out);
         if is_saved(parent, self.root(), &settings).map_err(fault(out))? {

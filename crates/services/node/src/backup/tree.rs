@@ -54,7 +54,8 @@ impl Tree<'_> {
             } else if !metadata.is_file() {
                 continue;
             } else if self.is_live && database::is_database(&path) {
-                let (log, file) = (entry(Kind::Log { mode }), entry(Kind::File { mode }));
+                let log = entry(Kind::Log { mode });
+                let file = entry(Kind::File { mode });
                 match database::read(&path, &log, &file, sink) {
                     Err(_) if is_deleted(&path) => continue,
                     read => read?,

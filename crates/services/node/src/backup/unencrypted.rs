@@ -56,12 +56,14 @@ pub(super) fn read(backup: &Path, sink: &mut dyn Sink) -> Result<(), Refusal> {
 }
 
 fn checksums(backup: &Path) -> Result<BTreeMap<PathBuf, String>, Refusal> {
-    let (mut sums, mut buffer) = (BTreeMap::new(), vec![0; 1 << 16]);
+    let mut sums = BTreeMap::new();
+    let mut buffer = vec![0; 1 << 16];
     for entry in WalkDir::new(backup).follow_links(true) {
         let path = entry.map_err(quoted(backup))?.into_path();
         let name = path.strip_prefix(backup).map_err(quoted(&path))?;
         if path.is_file() && name != Path::new(manifest::FILE) {
-            let (mut file, mut hash) = (File::open(&path).map_err(fault(&path))?, Sha256::new());
+            let mut file = File::open(&path).map_err(fault(&path))?;
+            let mut hash = Sha256::new();
             while let read @ 1.. = file.read(&mut buffer).map_err(fault(&path))? {
                 hash.update(&buffer[..read]);
             }

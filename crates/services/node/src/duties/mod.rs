@@ -141,7 +141,8 @@ impl Node {
             Some(OpenDuty::new(DutyKind::Export, own, object, &key, "/sources"))
         });
         let dictionaries = self.backlog().unconfirmed.into_iter().map(|dataset| {
-            let (object, key) = (ObjectRef::dataset(dataset), format!("dictionary/{dataset}"));
+            let object = ObjectRef::dataset(dataset);
+            let key = format!("dictionary/{dataset}");
             OpenDuty::new(DutyKind::Dictionary, own, object, &key, "/deliveries")
         });
         warnings.chain(exports).chain(dictionaries).collect()

@@ -173,7 +173,8 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
         note_unconfirmed(&contents, &entry, &settings, console);
     }
     if args.json {
-        let (dataset, consents) = ((!args.dry_run).then_some(id), consents.transpose()?);
+        let dataset = (!args.dry_run).then_some(id);
+        let consents = consents.transpose()?;
         return print_json(dataset, &contents, &survey, consents.as_ref(), console).and(described);
     }
     // A first dataset with plain numbers has nothing to be compared with.

@@ -92,7 +92,8 @@ pub(super) fn backup(args: &BackupArgs, console: &Console) -> Result<(), Failure
 pub(super) fn restore(args: &RestoreArgs, console: &Console) -> Result<(), Failure> {
     let folder = Folder::new(&args.dir);
     let restored = if args.from.is_dir() || args.snapshot.is_some() {
-        let (key, snapshot) = (args.recovery_key.as_deref(), args.snapshot.as_deref());
+        let key = args.recovery_key.as_deref();
+        let snapshot = args.snapshot.as_deref();
         folder.restore_backup(&args.from, RestoreOptions { key, snapshot }, clock::now_ms())
     } else {
         folder.restore(&args.from, clock::now_ms())

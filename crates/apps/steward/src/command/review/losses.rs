@@ -8,7 +8,8 @@ use crate::failure::Failure;
 
 /// Records `--accept-loss`, and fails while another loss is open.
 pub(super) fn settle(review: &mut Review<'_>) -> Result<(), Failure> {
-    let (args, console) = (review.args, review.console);
+    let args = review.args;
+    let console = review.console;
     if let Some(by) = args.by.as_ref().filter(|_| !args.accept_loss.is_empty()) {
         let accepted = inspect(args, &review.dictionary, console, |request, job| {
             accept_losses(request, &args.accept_loss, by, job)

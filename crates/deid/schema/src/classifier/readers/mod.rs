@@ -101,7 +101,8 @@ impl<'a> Candidate<'a> {
 
     /// Whether the header names what is measured, or its unit, and no key.
     pub(super) fn names_measure(&self) -> bool {
-        let (header, words) = (self.header, super::words::words());
+        let header = self.header;
+        let words = super::words::words();
         let name = &self.profile.finding.name;
         let unit = name.split_once(['(', '（', '[']).map(|(_, unit)| super::header(unit));
         !header.is_key()
