@@ -6,6 +6,7 @@
 mod classes;
 mod register;
 mod snapshot;
+mod withdrawals;
 
 use std::{collections::BTreeSet, ffi::OsString, path::PathBuf, sync::Arc};
 
@@ -17,6 +18,7 @@ use serde_json::Value;
 use self::{
     classes::Unclassified,
     snapshot::{Snapshot, dataset_key, install_key},
+    withdrawals::Refusals,
 };
 use crate::{
     Desk, Visitor,
@@ -25,6 +27,7 @@ use crate::{
     form::Fields,
     job::{Job, PAGE_TIMEOUT},
     parts,
+    run::Run,
     sample::words,
     scan::Scan,
     steps,
@@ -65,21 +68,32 @@ fn is_dry_run(output: &Value) -> bool {
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
     let scan = visitor.scan(&work).await?;
+    let run = withdrawals::look_up(&visitor, &work).await?;
+    if let Some(run) = &run
+        && run.job.outcome(PAGE_TIMEOUT).await.is_none()
+    {
+        let title = look.say("Looking up the withdrawals", "正在查找撤回的患者");
+        return Ok(visitor.wait(&work, title, &run.job));
+    }
+
     let publication = work.state().publication.clone();
+    let form = |typed: &Fields, unclassified: &Unclassified| {
+        form(&visitor, &work, (&scan, run.as_deref()), typed, unclassified)
+    };
     let (status, title, content) = match publication.as_deref() {
         None => {
             let title = look.say("Publish to the consortium", "登记到联盟");
-            (200, title, form(&visitor, &work, &scan, &Fields::default(), &Unclassified::default()))
+            (200, title, form(&Fields::default(), &Unclassified::default()))
         }
         Some(Publication { fields, job, asked }) => match job.outcome(PAGE_TIMEOUT).await {
             None => return Ok(visitor.wait(&work, look.say("Publishing", "正在登记"), job)),
             Some(Err(failed)) => {
-                let form = form(&visitor, &work, &scan, fields, asked);
+                let form = form(fields, asked);
                 let content = html! { (failure::explained(look, &failed)) (form) };
                 (422, look.say("The dataset is not published", "数据集未登记"), content)
             }
             Some(Ok(done)) if is_dry_run(&done) => {
-                let form = form(&visitor, &work, &scan, fields, &Unclassified::from_json(&done));
+                let form = form(fields, &Unclassified::from_json(&done));
                 (200, look.say("Choose data classes", "选择数据类别"), form)
             }
             Some(Ok(done)) => {
@@ -101,7 +115,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 fn form(
     visitor: &Visitor,
     work: &Work,
-    scan: &Scan,
+    (scan, run): (&Scan, Option<&Run>),
     typed: &Fields,
     unclassified: &Unclassified,
 ) -> Markup {
@@ -139,6 +153,7 @@ fn form(
                 (input("to", look.say("Last year", "截止年份"), year, ""))
             }
             (issuer_field(look, typed))
+            @if let Some(run) = run { (withdrawals::section(look, work, run)) }
             details .more {
                 summary { (look.say("More options", "更多选项")) }
                 (input("translation", look.say("Chinese title", "英文标题"), None, ""))
@@ -209,6 +224,7 @@ fn result(visitor: &Visitor, scan: &Scan, done: &Value) -> Markup {
         fields.map(|field| html! { bdi { (parts::text(&file[field])) } }).to_vec()
     });
     html! {
+        @if let Some(hold) = done[HOLD].as_str() { p .notice role="alert" { (hold) } }
         p { (look.say("Patients: ", "患者人数：")) (parts::count(&contents["patients"])) }
         (parts::table(look, look.say("Published files", "已登记的文件"), &heads, rows))
         (parts::notices(
@@ -248,6 +264,7 @@ async fn begin(
     Form(fields): Form<Fields>,
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
+    let run = withdrawals::look_up(&visitor, &work).await?;
     let (scan, draft) = (visitor.scan(&work).await?, work.draft().1);
     let node = visitor.desk.0.options.node_folder.clone().filter(|_| fields.find("node").is_none());
     let input = work.input(&draft.reading);
@@ -256,27 +273,29 @@ async fn begin(
     if state.publication.as_ref().is_none_or(|earlier| earlier.succeeded() == Some(false)) {
         let asked = state.publication.as_deref().map(Publication::unclassified).unwrap_or_default();
         let job = match node {
-            Some(node) => add(&visitor, &fields, node, Snapshot { scan, draft, input }),
-            None => register::start(Arc::clone(&visitor.desk.0.tools), &fields, input),
+            Some(node) => add(&visitor, &fields, node, Snapshot { scan, draft, input }, run),
+            None => register::start(Arc::clone(&visitor.desk.0.tools), &fields, input, run),
         };
         state.publication = Some(Arc::new(Publication { fields, job, asked }));
     }
     Ok(work.redirect("/publish"))
 }
 
-fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) -> Job<Value> {
-    let (options, tools) = (&visitor.desk.0.options, Arc::clone(&visitor.desk.0.tools));
-    let mut arguments = words(&["dataset", "add", "--json", "--lang", visitor.say("en", "zh")]);
+fn add(
+    visitor: &Visitor,
+    fields: &Fields,
+    node: PathBuf,
+    snapshot: Snapshot,
+    run: Option<Arc<Run>>,
+) -> Job<Value> {
+    let (tools, language) = (Arc::clone(&visitor.desk.0.tools), visitor.language);
+    let common = node_options(visitor, fields, &node);
+    let mut arguments = [words(&["dataset", "add", "--json"]), common.clone()].concat();
     let label = match fields.get("label") {
         "" => chrono::Utc::now().format("data-%Y%m%d-%H%M%S").to_string(),
         label => label.to_owned(),
     };
     arguments.extend(description(visitor, fields, &label));
-    let issuer = fields.find("issuer").filter(|issuer| !issuer.is_empty());
-    arguments.extend(issuer.map(|issuer| option("issuer", issuer)));
-    arguments.push(option("dir", &node));
-    arguments.extend(options.node.iter().map(|node| option("node", node)));
-    arguments.extend(options.account.iter().map(|key| option("account", key)));
     let tables = snapshot.draft.dictionary.tables().iter();
     let patients: BTreeSet<_> = tables.filter_map(|table| table.patient.as_ref()).collect();
     arguments.extend(
@@ -284,6 +303,7 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
     );
     let fields = fields.clone();
     Job::tracked(Arc::clone(&snapshot.input.progress), async move {
+        let refusals = Refusals::of(run, &fields).await?;
         let folder = snapshot.input.owner.clone();
         let plan = snapshot.draft.plan()?.map(|plan| plan.text());
 
@@ -319,8 +339,26 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
         medveil_run::copies::note_key(copy.path(), &key)?;
         // From here on the node may refer to the copy, even if the command fails.
         drop(copy.keep());
-        json(&tools.run(&folder.aside(), arguments).await?)
+        let added = tools.run(&folder.aside(), arguments).await;
+        let hold = refusals.record(&*tools, &folder.aside(), common).await;
+        let mut done = json(&added?)?;
+        if let Some(hold) = hold? {
+            done[HOLD] = hold.in_language(language).into();
+        }
+        Ok(done)
     })
+}
+
+/// The options that say whose numbers go to which node.
+fn node_options(visitor: &Visitor, fields: &Fields, node: &std::path::Path) -> Vec<OsString> {
+    let options = &visitor.desk.0.options;
+    let mut arguments = words(&["--lang", visitor.say("en", "zh")]);
+    let issuer = fields.find("issuer").filter(|issuer| !issuer.is_empty());
+    arguments.extend(issuer.map(|issuer| option("issuer", issuer)));
+    arguments.push(option("dir", node));
+    arguments.extend(options.node.iter().map(|node| option("node", node)));
+    arguments.extend(options.account.iter().map(|key| option("account", key)));
+    arguments
 }
 
 /// The options for the catalogue entry.
@@ -348,3 +386,6 @@ fn option(name: &str, value: impl AsRef<std::ffi::OsStr>) -> OsString {
     argument.push(value);
     argument
 }
+
+/// The entry of a publication's result that says why the node's releases wait.
+const HOLD: &str = "hold";

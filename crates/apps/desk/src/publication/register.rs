@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use medveil_web::Look;
 use serde_json::Value;
 
-use super::{next_steps, option};
+use super::{next_steps, option, withdrawals::Refusals};
 use crate::{
     backend::{self, Input},
     fetch::NODE,
@@ -14,6 +14,7 @@ use crate::{
     job::Job,
     parts,
     release::place,
+    run::Run,
     sample::words,
     scan::Scan,
     tools::Tools,
@@ -62,7 +63,12 @@ pub(super) fn form(look: &Look, work: &Work, typed: &Fields) -> Markup {
     }
 }
 
-pub(super) fn start(tools: Arc<dyn Tools>, fields: &Fields, input: Input) -> Job<Value> {
+pub(super) fn start(
+    tools: Arc<dyn Tools>,
+    fields: &Fields,
+    input: Input,
+    run: Option<Arc<Run>>,
+) -> Job<Value> {
     let key = place(fields.get("key"));
     let mut arguments = words(&["dataset", "register", "--json"]);
     arguments.extend([
@@ -72,7 +78,9 @@ pub(super) fn start(tools: Arc<dyn Tools>, fields: &Fields, input: Input) -> Job
         option("key", &key),
     ]);
     arguments.extend(input.arguments());
+    let fields = fields.clone();
     Job::start(async move {
+        Refusals::of(run, &fields).await?.require_none()?;
         backend::ensure_key(&input.base, &key)?;
         json(&tools.run(&input.base, arguments).await?)
     })

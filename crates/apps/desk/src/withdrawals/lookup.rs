@@ -26,6 +26,10 @@ impl Lookup {
         Self { occasion, findings }
     }
 
+    pub(crate) fn findings(&self) -> &[Finding] {
+        &self.findings
+    }
+
     /// Whether a line waits for the steward's decision.
     pub(crate) fn is_held(&self) -> bool {
         self.findings.iter().any(|finding| finding.status.holds())
