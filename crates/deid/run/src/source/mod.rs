@@ -1,8 +1,10 @@
-//! The inputs of a run, and the reasons why they cannot be used.
+//! The inputs of a run.
+
+mod data_files;
+mod error;
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -11,27 +13,28 @@ use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::job::Job;
 use medveil_dicom::Image;
 use medveil_documents::Container;
-use medveil_errors::Coded;
 use medveil_platform::paths;
 use medveil_schema::StatedLayout;
 use medveil_schema::locator::Located;
 use medveil_schema::variables::Shape;
-use medveil_scratch::{Content, in_temporary_folder};
-use medveil_sheets::{Fault, SheetError};
+use medveil_scratch::Content;
 use medveil_table::{
     CachedCsv, ParquetDescription, ParquetPart, ParquetTable, StoredTable, TableFormat,
 };
 use medveil_words::Words;
 
+pub(crate) use self::data_files::{bare, holds_data, is_named_as_workbook, names, parts};
+pub use self::data_files::{is_data, is_named_as_image};
+pub use self::error::SourceError;
+pub(crate) use self::error::{invalid, read_error};
 use crate::error::DatasetError;
-use crate::formats::recognise::ends_in;
-use crate::formats::{Format, READABLE};
+use crate::formats::Format;
 use crate::intake;
 use crate::intake::Scope;
 use crate::layouts::hidden::Hidden;
 use crate::layouts::{Layouts, reading};
 use crate::losses::Loss;
-use crate::packing::{Packing, UnpackError};
+use crate::packing::Packing;
 use crate::skipped::Skipped;
 use crate::spool::{NamedHandles, SpoolFile};
 
@@ -275,181 +278,6 @@ impl Source {
     }
 }
 
-/// The reasons why the inputs cannot be used.
-#[derive(Debug, thiserror::Error, Coded)]
-pub enum SourceError {
-    /// Reading failed.
-    #[error("{path}: cannot read: {error}")]
-    #[coded(error, "{path}：无法读取：{error}")]
-    Read {
-        /// The file.
-        path: String,
-        /// The reason.
-        error: std::io::Error,
-    },
-    /// The folder contains no data.
-    #[error(
-        "{path}: the folder holds no file that can be read ({}); `--format` \
-         reads files with other extensions, and `--format auto` also zip archives",
-        READABLE
-    )]
-    #[coded(
-        "input.no_data",
-        "{path}：文件夹中没有可读取的文件（CSV、工作簿、Parquet、FHIR、HL7 v2、DICOM、纯文本）；\
-         其他扩展名可用 `--format` 指定格式，zip 压缩包可用 `--format auto` 读取"
-    )]
-    Nothing {
-        /// The folder.
-        path: String,
-    },
-    /// Two inputs would be written to the same place.
-    #[error(
-        "two inputs would both be written as `{name}`; pass their common folder instead, or run \
-         them separately"
-    )]
-    #[coded(
-        "input.duplicate_name",
-        "两个输入都将写为 `{name}`；请改用它们共同的上级文件夹作为输入，或分别处理"
-    )]
-    Twice {
-        /// The place.
-        name: String,
-    },
-    /// A compressed file that cannot be unpacked.
-    #[error("{path}: {error}")]
-    #[coded(error.located(path))]
-    Unpack {
-        /// The file.
-        path: String,
-        /// The reason.
-        error: UnpackError,
-    },
-    /// An archive, or a file that was compressed twice.
-    #[error("{path}: unsupported compression format; decompress it first")]
-    #[coded("input.compression", "{path}：不支持此压缩格式；请先解压")]
-    Compressed {
-        /// The file.
-        path: String,
-    },
-    /// A file that is no workbook, although spreadsheet programs open it like one.
-    #[error("{path}: {what}; open it in Excel and save it as an Excel workbook (.xlsx)")]
-    #[coded(
-        "input.unsupported",
-        "{path}：这是网页或 XML 文件，并非真正的工作簿；请用 Excel 打开并另存为 .xlsx"
-    )]
-    Workbook {
-        /// The file.
-        path: String,
-        /// The actual format.
-        what: &'static str,
-    },
-    /// A workbook that cannot be read.
-    #[error("{path}: {error}")]
-    #[coded(error.located(path))]
-    Sheet {
-        /// The file.
-        path: String,
-        /// The fault and its place.
-        error: SheetError,
-    },
-    /// A workbook without a table.
-    #[error("{path}: no visible sheet contains a table")]
-    #[coded("input.no_data", "{path}：可见的工作表中没有表格")]
-    NoTable {
-        /// The file.
-        path: String,
-    },
-    /// Several tables where one is needed.
-    #[error("{path}: the input holds several tables; name one: {}", .tables.join(", "))]
-    #[coded(
-        "workbook.several_tables",
-        "{path}：工作簿或文件夹含有多个表；请指定其中之一：{}",
-        tables.join("、")
-    )]
-    Several {
-        /// The file.
-        path: String,
-        /// The name of each table.
-        tables: Vec<String>,
-    },
-    /// A workbook cannot be registered as a dataset.
-    #[error(
-        "{path}: a workbook; datasets are registered as plain files, so save the sheet as CSV (in \
-         Excel: \"CSV UTF-8\")"
-    )]
-    #[coded(
-        "input.unsupported",
-        "{path}：工作簿不能登记为数据集；请将工作表另存为 CSV（Excel 中选择“CSV UTF-8”）"
-    )]
-    NotPlain {
-        /// The file.
-        path: String,
-    },
-    /// Resources in an array.
-    #[error(
-        "{path}: a JSON array; write one resource per line (NDJSON, for example with `jq -c \
-         '.[]'`) or put them in a Bundle"
-    )]
-    #[coded(
-        "fhir.not_a_resource",
-        "{path}：这是 JSON 数组；请改为每行一个资源（NDJSON，可用 `jq -c '.[]'` 转换），\
-         或放入 Bundle"
-    )]
-    Array {
-        /// The file.
-        path: String,
-    },
-    /// JSON in UTF-16.
-    #[error("{path}: JSON in UTF-16; save it as UTF-8")]
-    #[coded("input.encoding", "{path}：JSON 采用 UTF-16 编码；请另存为 UTF-8")]
-    WideJson {
-        /// The file.
-        path: String,
-    },
-    /// JSON that is not FHIR.
-    #[error(
-        "{path}: JSON, but neither a FHIR resource nor FHIR NDJSON (an object with `resourceType` \
-         is expected)"
-    )]
-    #[coded(
-        "fhir.not_a_resource",
-        "{path}：此 JSON 既不是 FHIR 资源，也不是 FHIR NDJSON（应为含 `resourceType` 的对象）"
-    )]
-    NotFhir {
-        /// The file.
-        path: String,
-    },
-    /// A format that only a later version reads.
-    #[error("{path}: {format} is not supported by this version")]
-    #[coded("input.unsupported", "{path}：当前版本在此处不支持该文件的格式")]
-    Later {
-        /// The file.
-        path: String,
-        format: &'static str,
-    },
-}
-
-impl SourceError {
-    /// Whether the machine failed, for example with a full disk, and the file may be sound.
-    pub(super) fn is_system_failure(&self) -> bool {
-        match self {
-            SourceError::Read { error, .. }
-            | SourceError::Unpack { error: UnpackError::File(error), .. }
-            | SourceError::Sheet { error: SheetError { fault: Fault::File(error), .. }, .. } => {
-                // Errors of `tempfile` keep their kind, but not their code.
-                let is_inaccessible = error.raw_os_error().is_some()
-                    && matches!(error.kind(), ErrorKind::NotFound | ErrorKind::PermissionDenied);
-                !is_inaccessible
-                    && !matches!(
-                        error.kind(),
-                        ErrorKind::InvalidData | ErrorKind::InvalidInput | ErrorKind::UnexpectedEof
-                    )
-            }
-            _ => false,
-        }
-    }
-}
-
 /// The files that were found.
 #[derive(Debug, Default)]
 pub struct Sources {
@@ -580,80 +408,6 @@ pub(super) fn single(path: &Path, mut sources: Vec<Source>) -> Result<Source, So
     }
 }
 
-/// A name without the extension of the compression.
-pub(super) fn bare(name: &str) -> &str {
-    match name.rsplit_once('.') {
-        Some((bare, ending)) if PACKED.iter().any(|packed| packed.eq_ignore_ascii_case(ending)) => {
-            bare
-        }
-        _ => name,
-    }
-}
-
-/// Extensions of workbooks.
-const BOOKS: [&str; 4] = ["xlsx", "xlsm", "xls", "ods"];
-/// Extensions of compressed files, after that of their content.
-const PACKED: [&str; 3] = ["gz", "zst", "zstd"];
-
-/// The names of all files in a folder that may contain data. Only XML is judged by its content.
-pub(super) fn names(folder: &Path) -> std::io::Result<Vec<String>> {
-    let mut names = Vec::new();
-    for entry in std::fs::read_dir(folder)? {
-        let entry = entry?;
-        let name = entry.file_name().to_string_lossy().into_owned();
-        let path = paths::join(folder, entry.file_name());
-        if std::fs::metadata(&path)?.is_dir() {
-            names.extend(self::names(&path)?.into_iter().map(|inner| format!("{name}/{inner}")));
-        } else if holds_data(&name) || is_cda(&path) {
-            names.push(name);
-        }
-    }
-    names.sort();
-    Ok(names)
-}
-
-fn is_cda(path: &Path) -> bool {
-    let is_document = |head: Vec<u8>| Container::detect("", &head) == Some(Container::Cda);
-    ends_in(path, &["xml"])
-        && path.is_file()
-        && Content::open(path).and_then(intake::head).is_ok_and(is_document)
-}
-
-/// Opens the files of a table in parts, in order.
-pub(super) fn parts(folder: &Path) -> std::io::Result<impl Iterator<Item = std::io::Result<File>>> {
-    Ok(names(folder)?.into_iter().map(move |name| File::open(folder.join(name))))
-}
-
-pub(super) fn is_named_as_workbook(path: &Path) -> bool {
-    ends_in(path, &BOOKS)
-}
-
-/// Whether a file of this name may contain data.
-pub(super) fn holds_data(name: &str) -> bool {
-    let inner = Path::new(bare(name));
-    is_data(inner) || is_named_as_workbook(inner) || is_named_as_image(inner)
-}
-
-/// Whether the name is that of a plain data file. Other files of a folder are skipped and named in
-/// the report.
-pub fn is_data(path: &Path) -> bool {
-    Format::ALL.iter().any(|format| !format.is_folder() && ends_in(path, format.facts().endings))
-}
-
-/// Whether the name is that of an image. Images with other names are known only by their content.
-pub fn is_named_as_image(path: &Path) -> bool {
-    Format::ALL.iter().any(|format| format.is_folder() && ends_in(path, format.facts().endings))
-}
-
-/// A fault in the content of a file.
-pub(super) fn invalid(fault: impl Coded) -> std::io::Error {
-    std::io::Error::new(ErrorKind::InvalidData, fault.to_message())
-}
-
-pub(super) fn read_error(path: &Path, error: std::io::Error) -> SourceError {
-    SourceError::Read { path: path.display().to_string(), error: in_temporary_folder(error) }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -664,12 +418,6 @@ mod tests {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(&path, content).unwrap();
         path
-    }
-
-    #[test]
-    fn a_full_disk_names_the_temporary_folder() {
-        let error = read_error(Path::new("a.zip"), ErrorKind::StorageFull.into());
-        assert!(error.to_string().contains("set TMPDIR") && error.is_system_failure());
     }
 
     #[test]
