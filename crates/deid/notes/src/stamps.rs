@@ -1,5 +1,5 @@
-//! Rewrites the words around a replaced date that would still tell its true day: the weekday, and
-//! the zone of its time.
+//! Rewrites the words that would still tell the true day of a replaced date: weekdays, and the zone
+//! of a time. The date may stand in the text, or elsewhere in its patient's records.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -26,9 +26,18 @@ impl ReplacedDates {
         self.shift = self.shift.or_else(|| Some(day(&cleaned[start..])? - day(original)?));
     }
 
-    /// Makes the weekdays and zones of a cleaned text agree with its dates.
-    pub(crate) fn complete(&self, cleaned: &str, chinese: bool) -> Option<String> {
-        if self.places.is_empty() || !REMAINS.is_match(cleaned) {
+    /// Makes the weekdays and zones of a cleaned text agree with its dates, or its patient's.
+    pub(crate) fn complete(
+        &self,
+        cleaned: &str,
+        stand_ins: &dyn StandIns,
+        chinese: bool,
+    ) -> Option<String> {
+        if !REMAINS.is_match(cleaned) {
+            return None;
+        }
+        let shift = self.shift.or_else(|| stand_ins.patient_shift());
+        if self.places.is_empty() && shift.is_none() {
             return None;
         }
         let rewritten = REMAINS.replace_all(cleaned, |found: &Captures<'_>| {
@@ -37,28 +46,31 @@ impl ReplacedDates {
                 let goes_on = cleaned[found.get_match().end()..].starts_with(':');
                 return if goes_on { &found[0] } else { clock.as_str() }.to_owned();
             }
-            self.weekday(cleaned, found.get_match(), chinese)
+            self.weekday(cleaned, found.get_match(), shift, chinese)
         });
         Some(rewritten.into_owned())
     }
 
-    fn weekday(&self, cleaned: &str, name: Match<'_>, chinese: bool) -> String {
+    fn weekday(&self, cleaned: &str, name: Match<'_>, shift: Option<i32>, chinese: bool) -> String {
         let (word, is_beside_date) = (name.as_str(), self.is_beside_date(cleaned, name));
         let (before, after) = (&cleaned[..name.start()], &cleaned[name.end()..]);
 
-        // `Sat` may be a saturation, and `一星期三次` is a frequency.
+        // `Sat` may be a saturation, and `一星期三次` is a frequency. A palsy is named after a day.
         let is_frequency = after.starts_with(['次', '回', '片', '粒', '针', '天'])
             || word.starts_with("星期") && before.ends_with(['个', '一', '两']);
-        if is_frequency || !(is_beside_date || is_weekday(before, word, after)) {
+        let is_diagnosis = [" night pal", " night par"].iter().any(|rest| after.starts_with(rest));
+        if is_frequency || is_diagnosis || !(is_beside_date || is_weekday(before, word, after)) {
             return word.to_owned();
         }
 
-        // Without a known shift, only a schedule stays, which names no single day.
+        // A hidden date may be one that everybody knows, so its moved weekday would tell the shift.
+        // A schedule names no single day.
+        let hides_dates = self.shift.is_none() && !self.places.is_empty();
         let is_schedule = before.ends_with('每') || last_word(before).eq_ignore_ascii_case("every");
-        match self.shift {
-            Some(days) => moved(word, days),
+        match shift {
+            Some(days) if is_schedule || !hides_dates => moved(word, days),
             None if is_schedule => word.to_owned(),
-            None => {
+            _ => {
                 let mut tag = String::new();
                 Tags.write(Kind::EventDate, word, chinese, &mut tag);
                 tag
@@ -158,9 +170,9 @@ const ENGLISH: [&str; 7] =
 const CHINESE: [char; 7] = ['一', '二', '三', '四', '五', '六', '日'];
 
 /// Words before which `周一` is a day.
-const AFTER_WEEKDAY: [&str; 17] = [
+const AFTER_WEEKDAY: [&str; 22] = [
     "上午", "中午", "下午", "凌晨", "早", "晚", "夜", "入院", "出院", "手术", "门诊", "就诊",
-    "复诊", "复查", "透析", "来", "行",
+    "复诊", "复查", "透析", "来", "行", "开始", "出现", "因", "到周", "至周",
 ];
 
 /// In bytes: enough for ` 10:30:00 (`.
@@ -224,6 +236,34 @@ mod tests {
         assert_eq!(clean("3月5日，当天是星期二。", &Tags), "[日期]，当天是[日期]。");
         let schedule = "入院，每周一、三、五透析。";
         assert_eq!(clean(&format!("2024年3月5日{schedule}"), &Tags), format!("[日期]{schedule}"));
+    }
+
+    /// Hides the dates in a text, whose patient's other dates are ten days later.
+    struct ShiftedElsewhere;
+
+    impl StandIns for ShiftedElsewhere {
+        fn write(&self, kind: Kind, piece: &str, chinese: bool, out: &mut String) {
+            Tags.write(kind, piece, chinese, out);
+        }
+
+        fn patient_shift(&self) -> Option<i32> {
+            Some(10)
+        }
+    }
+
+    #[test]
+    fn weekdays_without_a_date_move_with_their_patient() {
+        for (note, expected) in [
+            ("Seen on Monday.", "Seen on Thursday."),
+            ("周三开始发热。", "周六开始发热。"),
+            ("每周三次透析。", "每周三次透析。"),
+            ("Has Saturday night palsy.", "Has Saturday night palsy."),
+            ("2024年3月5日（星期二）入院。", "[日期]（[日期]）入院。"),
+            ("2024年3月5日入院，每周一、三、五透析。", "[日期]入院，每周四、六、一透析。"),
+        ] {
+            assert_eq!(clean(note, &ShiftedElsewhere), expected);
+        }
+        assert_eq!(clean("Seen on Monday.", &Tags), "Seen on Monday.");
     }
 
     #[test]

@@ -12,6 +12,12 @@ pub trait StandIns {
     /// Appends what stands for a piece of a text of that kind. `chinese` tells the language of the
     /// text.
     fn write(&self, kind: Kind, piece: &str, chinese: bool, out: &mut String);
+
+    /// The days by which the patient's dates move outside the text, if they do. It is asked only of
+    /// a text with a weekday or a time zone.
+    fn patient_shift(&self) -> Option<i32> {
+        None
+    }
 }
 
 /// `[姓名]` in Chinese texts, `[person-name]` in others.

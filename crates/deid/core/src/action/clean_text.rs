@@ -5,7 +5,7 @@
 //! offset, that of `shift-date`, and names get surrogates under the study's key, so that one person
 //! is called the same in all notes of a study.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 
 use super::{
     Action, Cell, Change, Document, Effect, Method, Output, Parameter, ParameterError, Reads,
-    Refusal, Secret, Shape, Site, Takes, Transform,
+    Refusal, Secret, Shape, ShiftDate, Site, Takes, Transform,
 };
 use crate::code::calendar::{Date, Precision};
 use crate::decisions::{Decided, Decisions, TextPlace};
@@ -216,14 +216,17 @@ impl Action for CleanText {
             .with_language_model(language)
             .with_demographics(hidden);
         let shifted = self.shifted_dates.as_ref();
-        let shift = shifted.map_or_else(|| json!({}), |dates| dates.parameters.clone());
-        let dates = match self.rules.shift {
-            Some(common) => common.prepare(site)?,
-            None => (super::shift_date::METHOD.parse)(shift)?.prepare(site)?,
-        };
+        let own = shifted.map_or_else(|| json!({}), |dates| dates.parameters.clone());
+        let shift: ShiftDate = self.rules.shift.map_or_else(|| super::parameters(own), Ok)?;
+        let surrogates = self.stand_ins == StandInStyle::Surrogates;
+
+        // Beside any shifted date, a true weekday would tell the shift modulo seven.
+        let is_shifted = self.rules.shift.is_some() || shifted.is_some() || surrogates;
+        let moves_weekdays = is_shifted && !kept.contains(&Kind::EventDate);
+        let weekdays = moves_weekdays.then(|| shift.without_truncation().prepare(site));
         Ok(Box::new(TextCleaner {
             cleaner: cleaner.with_english_model(self.english()?).except_kinds(&kept),
-            surrogates: self.stand_ins == StandInStyle::Surrogates,
+            surrogates,
             hidden,
             prf: site.study.prf(&["clean-text"]),
             common_days: shifted.map(|dates| Arc::clone(&dates.common)),
@@ -232,7 +235,8 @@ impl Action for CleanText {
                 .extract()
                 .filter(|_| self.rules.shifts_in_columns)
                 .and_then(|it| withheld_days(it)),
-            dates,
+            dates: shift.prepare(site)?,
+            weekdays: weekdays.transpose()?,
             list: site.study.known().cloned(),
             decisions: site.study.decisions().cloned(),
             label: site.label.into(),
@@ -252,6 +256,8 @@ struct TextCleaner {
     /// The days that tables withhold as common, if the dates in a column of notes may be shifted.
     withheld_days: Option<BTreeSet<i32>>,
     dates: Box<dyn Transform>,
+    /// The shift by which weekdays move, in a run that shifts dates.
+    weekdays: Option<Box<dyn Transform>>,
     list: Option<Arc<KnownList>>,
     decisions: Option<Arc<Decisions>>,
     label: Arc<str>,
@@ -321,7 +327,8 @@ impl TextCleaner {
         };
         let known: Vec<&Known> =
             own.into_iter().chain(self.list.as_deref().map(KnownList::known)).collect();
-        let key = InStudy { cleaner: self, cell };
+        let key = InStudy { cleaner: self, cell, patient_shift: OnceCell::new() };
+        let start = out.len();
         let stand_ins: &dyn StandIns = &key;
         let patient = cell.subject.map(Secret::identity).unwrap_or_default();
         let mentions = &|text: &str| self.mentions(text, &patient, cell.record.told());
@@ -345,7 +352,10 @@ impl TextCleaner {
             }
         };
         self.count_issues(text, &patient, &found, cell);
-        if found.is_empty() { Effect::Kept } else { Effect::Replaced }
+
+        // A weekday is no finding.
+        let has_moved = matches!(key.patient_shift.get(), Some(Some(_))) && out[start..] != *text;
+        if found.is_empty() && !has_moved { Effect::Kept } else { Effect::Replaced }
     }
 
     fn identifiers(&self) -> Option<&Identifiers> {
@@ -493,6 +503,8 @@ impl Transform for TextCleaner {
 struct InStudy<'a> {
     cleaner: &'a TextCleaner,
     cell: &'a Cell<'a>,
+    /// Set once the text has asked for it.
+    patient_shift: OnceCell<Option<i32>>,
 }
 
 impl StandIns for InStudy<'_> {
@@ -512,6 +524,16 @@ impl StandIns for InStudy<'_> {
         } else {
             Tags.write(kind, piece, chinese, out);
         }
+    }
+
+    fn patient_shift(&self) -> Option<i32> {
+        /// All days move alike, unless they are placeholders.
+        const ANY_DAY: &str = "2001-03-14";
+        *self.patient_shift.get_or_init(|| {
+            let (cell, mut moved) = (Cell { value: Secret(ANY_DAY), ..*self.cell }, String::new());
+            self.cleaner.weekdays.as_ref()?.apply(&cell, &mut moved).ok()?;
+            Some(Date::parse(&moved)?.date.day_number() - Date::parse(ANY_DAY)?.date.day_number())
+        })
     }
 }
 
@@ -574,6 +596,23 @@ mod tests {
             note.contains(&date) && !note.contains("张建国") && !note.contains("13812345678"),
             "{note}"
         );
+    }
+
+    #[test]
+    fn a_weekday_without_a_date_is_that_of_the_shifted_day() {
+        const WEEK: [&str; 7] =
+            ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
+        let (note, monday) = ("Seen on Monday.", "2024-03-04");
+        let day = |text: &str| Date::parse(text).unwrap().date.day_number();
+        for patient in ["p1", "p2", "p3", "p4"] {
+            let date = run_in("s", patient, "shift-date", json!({}), None, monday);
+            let days = day(&date.unwrap().unwrap()) - day(monday);
+            let surrogates = json!({ "stand-ins": "surrogates" });
+            let cleaned = run_in("s", patient, "clean-text", surrogates, None, note);
+            let weekday = WEEK[days.rem_euclid(7) as usize];
+            assert_eq!(cleaned.unwrap().unwrap(), format!("Seen on {weekday}."));
+        }
+        assert_eq!(clean(json!({}), note), note);
     }
 
     #[test]

@@ -53,6 +53,11 @@ impl ShiftDate {
     pub(crate) fn from_action(action: &dyn Action) -> Option<ShiftDate> {
         super::parameters(action.parameters()).ok()
     }
+
+    /// The same shift, which removes no date.
+    pub(super) fn without_truncation(self) -> ShiftDate {
+        ShiftDate { truncate: false, ..self }
+    }
 }
 
 impl Default for ShiftDate {

@@ -382,7 +382,7 @@ impl<'a> Cleaner<'a> {
             at = finding.end;
         }
         out.push_str(&text[at..]);
-        if let Some(completed) = dates.complete(&out[first..], chinese) {
+        if let Some(completed) = dates.complete(&out[first..], stand_ins, chinese) {
             out.replace_range(first.., &completed);
         }
         (found, terms)
