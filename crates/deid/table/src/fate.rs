@@ -2,7 +2,9 @@
 
 use std::fmt;
 
-use medveil_deid_core::action::{Action, Change, Method, Output, ParameterError, Site, Transform};
+use medveil_deid_core::action::{
+    Action, Change, Merged, Method, Output, ParameterError, Site, Transform,
+};
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::identity::{NumberColumn, PatientIndex};
 
@@ -88,11 +90,11 @@ impl BoundColumn {
         change == Change::Kept || change.is_token()
     }
 
-    /// The number of identities that got the pseudonym of another one.
-    pub fn merged(&self) -> u64 {
+    /// The pseudonyms that were given, if they are short enough to be shared.
+    pub fn given(&self) -> Option<&Merged> {
         match &self.fate {
-            Fate::Apply { transform, .. } => transform.merged(),
-            Fate::Keep | Fate::Drop => 0,
+            Fate::Apply { transform, .. } => transform.given(),
+            Fate::Keep | Fate::Drop => None,
         }
     }
 

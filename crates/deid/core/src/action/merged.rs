@@ -1,6 +1,6 @@
 //! Counts identities that got the pseudonym of another one, while pseudonyms are written.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::{Mutex, PoisonError};
 
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -11,7 +11,17 @@ use crate::assess::{SEED, push, spread};
 /// The identities behind each pseudonym, in bounded memory. If there are too many pseudonyms, a
 /// uniform sample is followed, and the count is an estimate. The count depends only on the values,
 /// not on threads or order.
-pub struct Merged(Vec<Mutex<Shard>>);
+pub struct Merged {
+    space: Space,
+    shards: Vec<Mutex<Shard>>,
+}
+
+/// The pseudonyms of several columns. A recipient joins those of one space, in any table.
+#[derive(Default)]
+pub struct PseudonymSpaces(BTreeMap<Space, Merged>);
+
+/// A namespace, with the column's label if the pseudonyms are for that column alone.
+type Space = (String, String);
 
 /// The pseudonyms that one partition of a table has given.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -35,11 +45,15 @@ impl Merged {
     /// million identities share a pseudonym with a probability below 0.001.
     pub(super) const BITS: usize = 64;
 
+    pub(super) fn new(space: Space) -> Merged {
+        Merged { space, shards: std::iter::repeat_with(Mutex::default).take(SHARDS).collect() }
+    }
+
     /// Notes a pseudonym, with the tag of the identity that got it.
     pub(super) fn add(&self, pseudonym: &str, identity: &[u8; 32]) {
         let hash = spread(push(SEED, pseudonym));
         let identity = u64::from_be_bytes(identity[..8].try_into().expect("a tag has 32 bytes"));
-        let shard = &self.0[(hash >> 32) as usize % SHARDS];
+        let shard = &self.shards[(hash >> 32) as usize % SHARDS];
         // The data are still good for counting if another thread panicked.
         let mut shard = shard.lock().unwrap_or_else(PoisonError::into_inner);
         if hash.trailing_zeros() < shard.level {
@@ -54,12 +68,12 @@ impl Merged {
         let take = |shard: &Mutex<Shard>| {
             std::mem::take(&mut *shard.lock().unwrap_or_else(PoisonError::into_inner))
         };
-        Given(self.0.iter().map(take).collect())
+        Given(self.shards.iter().map(take).collect())
     }
 
     /// Adds the pseudonyms of another partition.
     pub fn join(&self, part: Given) {
-        for (shard, theirs) in self.0.iter().zip(part.0) {
+        for (shard, theirs) in self.shards.iter().zip(part.0) {
             let mut shard = shard.lock().unwrap_or_else(PoisonError::into_inner);
             let level = shard.level.max(theirs.level);
             shard.level = level;
@@ -77,7 +91,17 @@ impl Merged {
                 shard.given.iter().map(|(hash, _)| *hash).collect();
             ((shard.given.len() - pseudonyms.len()) as u64) << shard.level
         };
-        self.0.iter().map(of_shard).sum()
+        self.shards.iter().map(of_shard).sum()
+    }
+}
+
+impl PseudonymSpaces {
+    /// Takes over the pseudonyms of a column, and counts the merged identities of its whole space.
+    pub fn add(&mut self, column: &Merged) -> u64 {
+        let space = column.space.clone();
+        let all = self.0.entry(space).or_insert_with_key(|space| Merged::new(space.clone()));
+        all.join(column.take());
+        all.count()
     }
 }
 
@@ -87,11 +111,5 @@ impl Shard {
             self.level += 1;
             self.given.retain(|(hash, _)| hash.trailing_zeros() >= self.level);
         }
-    }
-}
-
-impl Default for Merged {
-    fn default() -> Self {
-        Merged(std::iter::repeat_with(Mutex::default).take(SHARDS).collect())
     }
 }

@@ -64,8 +64,7 @@ pub use document::Document;
 pub use drop_row::RowFilter;
 pub use encrypt::Decryptor;
 pub use generalize::CLASSES;
-pub use merged::Given;
-pub use merged::Merged;
+pub use merged::{Given, Merged, PseudonymSpaces};
 pub use pseudonymize::{REVERSIBLE_MARK, Restorer};
 pub use set::Assignment;
 pub(crate) use shift_date::{ShiftDate, midnight};
@@ -459,11 +458,6 @@ pub trait Transform: Send + Sync {
     /// The action for identifiers of anyone or anything but the record's patient, if it differs.
     fn for_others(&self) -> Option<&dyn Transform> {
         None
-    }
-
-    /// The number of identities that got the pseudonym of another one so far.
-    fn merged(&self) -> u64 {
-        self.given().map_or(0, Merged::count)
     }
 
     /// The pseudonyms that were given so far, if they are short enough to be shared.

@@ -16,7 +16,7 @@
 //! padded, so that the length of a token does not reveal a rare one.
 //!
 //! With short pseudonyms, two identities sometimes get the same one. [`Merged`] counts these cases,
-//! and a table that has one is refused. A longer pseudonym begins with the shorter one.
+//! and a run that has one is refused. A longer pseudonym begins with the shorter one.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -325,7 +325,8 @@ impl Action for Pseudonymize {
             },
             length: self.length,
             prefix: self.prefix.clone(),
-            merged: (self.bits() < Merged::BITS).then(Merged::default),
+            merged: (self.bits() < Merged::BITS)
+                .then(|| Merged::new((namespace.to_owned(), scope.to_owned()))),
             uids: renumbers_uids.then(|| NewUid {}.prepare(site)).transpose()?,
         }))
     }
@@ -427,7 +428,8 @@ impl Tagged for Pseudonymizer {
             Alphabet::Digits | Alphabet::Preserve => write_digits(tag, self.length, out),
         }
         if let Some(merged) = &self.merged {
-            merged.add(&out[start..], identity);
+            // Two numbers with one linked code are one person.
+            merged.add(&out[start..], tag);
         }
         Ok(Effect::Replaced)
     }
@@ -591,7 +593,8 @@ mod tests {
                 transform.apply(&cell, &mut out).unwrap();
                 pseudonyms.insert(out);
             }
-            (transform.merged(), u64::from(identities) - pseudonyms.len() as u64)
+            let counted = transform.given().map_or(0, Merged::count);
+            (counted, u64::from(identities) - pseudonyms.len() as u64)
         };
         let (counted, truth) = merged(json!({ "alphabet": "digits", "length": 8 }), 60_000);
         assert!(truth > 5 && counted == truth, "{counted} of {truth}");

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid_core::account::Amendments;
+use medveil_deid_core::action::PseudonymSpaces;
 use medveil_deid_core::assess::{Assessment, Measurement, required_class};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
@@ -152,10 +153,16 @@ impl<'a> Release<'a> {
     }
 }
 
-/// Refuses a table in which two identifiers got one pseudonym: their records would be one person's.
-fn check_pseudonyms(source: &Source, outcome: &TableOutcome) -> Result<(), DatasetError> {
+/// Refuses a table that gives an identifier the pseudonym of another one, here or in an earlier
+/// table: their records would be one person's.
+fn check_pseudonyms(
+    spaces: &mut PseudonymSpaces,
+    source: &Source,
+    outcome: &TableOutcome,
+) -> Result<(), DatasetError> {
     let mut columns = outcome.columns.iter().map(|(column, _)| column);
-    let Some(column) = columns.find(|column| column.merged() > 0) else { return Ok(()) };
+    let merging = columns.find(|column| column.given().is_some_and(|given| spaces.add(given) > 0));
+    let Some(column) = merging else { return Ok(()) };
 
     let name = column.finding.name.escape_debug().to_string();
     let reason = message!(
@@ -228,6 +235,7 @@ struct ReleaseWriter<'a> {
     columns: BTreeSet<(String, Option<Kind>)>,
     used_rules: BTreeSet<usize>,
     joins: JoinOutputs,
+    pseudonyms: PseudonymSpaces,
     patients: ReleasedPatients,
     details: ReleaseDetails,
 }
@@ -258,6 +266,7 @@ impl<'a> ReleaseWriter<'a> {
             columns: BTreeSet::new(),
             used_rules: BTreeSet::new(),
             joins: JoinOutputs::default(),
+            pseudonyms: PseudonymSpaces::default(),
             patients: ReleasedPatients::default(),
             details: ReleaseDetails::default(),
         }
@@ -287,7 +296,7 @@ impl<'a> ReleaseWriter<'a> {
                 .then_some(&bound.earlier.ties[..]),
         };
         let mut outcome = tables::release(request, source, &terms, beside, protection, place, job)?;
-        check_pseudonyms(source, &outcome)?;
+        check_pseudonyms(&mut self.pseudonyms, source, &outcome)?;
         self.joins.observe(&schema.findings, &source.name, &outcome, request.study);
         bound.tables.shared.leave_out(take(&mut outcome.left_out));
         bound.tables.shared.end_table(&source.name);

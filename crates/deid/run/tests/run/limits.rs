@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
+use medveil_deid_core::action::{Cell, Secret, Site};
 use medveil_deid_core::detect::Language;
+use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::MasterKey;
 use medveil_run::{Request, deidentify};
@@ -44,14 +46,7 @@ fn pseudonyms_that_merge_patients_stop_the_run_until_they_are_longer() {
     let rows: Vec<String> = (100_000..150_000).map(|number| format!("P{number},F")).collect();
     std::fs::write(&inputs[0], format!("patient_id,sex\n{}\n", rows.join("\n"))).unwrap();
     let run = |length: u8| {
-        let plan = format!(
-            r#"
-            plan = {{ name = "short", version = 1, release-model = "controlled" }}
-            [[rule]]
-            match = {{ column = "patient_id" }}
-            action.pseudonymize = {{ alphabet = "digits", length = {length} }}"#
-        );
-        let (plan, never) = (Plan::from_toml(&plan).unwrap(), AtomicBool::new(false));
+        let (plan, never) = (digits(length), AtomicBool::new(false));
         let study = runs::study(&plan, "s");
         runs::try_outcome(&[], &plan, &study, [1; 32], &inputs, &out, &runs::job(&never))
     };
@@ -63,4 +58,50 @@ fn pseudonyms_that_merge_patients_stop_the_run_until_they_are_longer() {
     );
     assert!(!out.exists());
     assert!(run(16).is_ok());
+}
+
+#[test]
+fn patients_of_two_tables_cannot_share_a_pseudonym() {
+    let folder = tempfile::tempdir().unwrap();
+    let inputs = ["inpatients.csv", "outpatients.csv"].map(|name| folder.path().join(name));
+    let run = |length: u8, numbers: [&str; 2], out: &str| {
+        for (input, number) in inputs.iter().zip(numbers) {
+            std::fs::write(input, format!("patient_id,sex\nP1,M\nP2,F\n{number},F\n")).unwrap();
+        }
+        let (plan, never) = (digits(length), AtomicBool::new(false));
+        let (study, out) = (runs::study(&plan, "s"), folder.path().join(out));
+        runs::try_outcome(&[], &plan, &study, [1; 32], &inputs, &out, &runs::job(&never))
+    };
+    let (first, second) = numbers_with_one_pseudonym(&digits(8));
+
+    let error = run(8, [&first, &second], "merged").err().unwrap().to_string();
+    assert!(error.contains("different identifiers got the same pseudonym"), "{error}");
+    assert!(run(8, [&first, &first], "same").is_ok());
+    assert!(run(16, [&first, &second], "longer").is_ok());
+}
+
+/// A plan whose pseudonyms have so many digits.
+fn digits(length: u8) -> Plan {
+    let plan = format!(
+        r#"
+        plan = {{ name = "short", version = 1, release-model = "controlled" }}
+        [[rule]]
+        match = {{ column = "patient_id" }}
+        action.pseudonymize = {{ alphabet = "digits", length = {length} }}"#
+    );
+    Plan::from_toml(&plan).unwrap()
+}
+
+fn numbers_with_one_pseudonym(plan: &Plan) -> (String, String) {
+    let study = runs::study(plan, "s");
+    let site = Site { study: &study, kind: Some(Kind::PatientId), label: "patient_id" };
+    let (transform, noise) = (plan.rules[0].action.prepare(&site).unwrap(), study.noise("f"));
+    let (record, mut owners) = (noise.record(0, [0; 32]), BTreeMap::new());
+    let pair = (100_000..200_000).find_map(|number| {
+        let (number, mut pseudonym) = (format!("P{number}"), String::new());
+        let cell = Cell { value: Secret(&number), subject: None, record: &record, occurrence: 0 };
+        transform.apply(&cell, &mut pseudonym).unwrap();
+        Some((owners.insert(pseudonym, number.clone())?, number))
+    });
+    pair.unwrap()
 }

@@ -23,7 +23,6 @@ use super::{PartitionAnswers, Round, Spread, decode, encode, incomplete, shards,
 use crate::bind::Binding;
 use crate::contributions::RecordCounter;
 use crate::copied_columns::CopiedStretches;
-use crate::fate::{BoundColumn, Fate};
 use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::linkage::{Tie, TieRecipe, patient_columns};
 use crate::outcome::{Protection, TableOutcome};
@@ -320,7 +319,7 @@ impl ReleaseSums {
 
 impl ActionNotes {
     fn take(binding: &Binding, terms: &Terms<'_>) -> ActionNotes {
-        let given = binding.columns.iter().map(|column| given(column).map(Merged::take));
+        let given = binding.columns.iter().map(|column| column.given().map(Merged::take));
         let notices = terms.study.extract().map(|all| all.notices(terms.keys.noise.file()));
         let texts = terms.study.extract().map(|all| std::mem::take(&mut *all.text_issues()));
         ActionNotes { texts, given: given.collect(), notices: notices.unwrap_or_default() }
@@ -328,7 +327,7 @@ impl ActionNotes {
 
     fn restore(self, binding: &Binding, terms: &Terms<'_>) {
         for (column, theirs) in binding.columns.iter().zip(self.given) {
-            if let Some((all, theirs)) = given(column).zip(theirs) {
+            if let Some((all, theirs)) = column.given().zip(theirs) {
                 all.join(theirs);
             }
         }
@@ -343,11 +342,4 @@ impl ActionNotes {
 /// The topics in which a partition gets its levels or labels.
 fn labels(file: &str) -> [MessageTopic<'_>; 2] {
     [MessageTopic::Chosen(file), MessageTopic::ShardLabels(file)]
-}
-
-fn given(column: &BoundColumn) -> Option<&Merged> {
-    match &column.fate {
-        Fate::Apply { transform, .. } => transform.given(),
-        Fate::Keep | Fate::Drop => None,
-    }
 }
