@@ -44,7 +44,7 @@ pub(crate) enum Form {
     Boolean,
     /// A boolean that is fetched as a byte. MariaDB's driver leaves a bit marked as null.
     BooleanByte,
-    /// A value of SQLite or a date of PostgreSQL, fetched as text.
+    /// A value of SQLite or a date or timestamp of PostgreSQL, fetched as text.
     Declared(Declared),
     /// Any other value has a text. With the room that each value has, in characters.
     Text {
@@ -111,8 +111,6 @@ impl Form {
         match (self, dialect) {
             (Form::Boolean, Dialect::MySql) => Form::BooleanByte,
             (Form::Float32, Dialect::MySql) => Form::Float32Wide,
-            // psqlODBC gives `infinity` as today. As text it is `0000-00-00`, which is no date.
-            (Form::Date, Dialect::Postgres) => Form::Declared(Declared::Date),
             (Form::Float64, Dialect::Oracle) => Form::Number,
             (_, Dialect::Sqlite) => Declared::of(self).map_or(self, Form::Declared),
             _ => self,

@@ -96,6 +96,12 @@ fn boolean(text: &str) -> Option<bool> {
 
 /// A day with the year first, and perhaps a time of day without a zone.
 fn moment(text: &str) -> Option<NaiveDateTime> {
+    // PostgreSQL's open ends become the usual placeholders, which no shift moves.
+    let text = match text {
+        "infinity" => "9999-12-31",
+        "-infinity" => "0001-01-01",
+        _ => text,
+    };
     let (day, time) = text.split_once([' ', 'T']).unwrap_or((text, "00:00"));
     let (year, rest) = day.split_at_checked(4)?;
     let (month, day) = match rest.strip_prefix(['-', '/', '.']) {

@@ -23,6 +23,7 @@ use parquet::basic::Compression;
 use parquet::errors::ParquetError;
 use parquet::file::properties::WriterProperties;
 
+use crate::casts::Statement;
 use crate::column::{Column, Form, Misfit};
 use crate::database::Database;
 use crate::dialect::Dialect;
@@ -62,9 +63,9 @@ impl Database {
     ) -> Result<(Extract, Vec<Loss>), DatabaseError> {
         let refused = |said| DatabaseError::Query { place: Message::verbatim(query.name()), said };
         self.echo.check(query.text()).map_err(refused)?;
-        let mut forms = Vec::new();
+        let (statement, mut forms) = (self.exact_statement(query)?, Vec::new());
         loop {
-            if let Some((extract, losses)) = self.attempt(query, &mut forms, limits)? {
+            if let Some((extract, losses)) = self.attempt(query, &statement, &mut forms, limits)? {
                 self.accepted_loss.check(&losses, extract.rows).map_err(DatabaseError::Text)?;
                 return Ok((extract, losses));
             }
@@ -75,16 +76,17 @@ impl Database {
     fn attempt(
         &self,
         query: &Query,
+        statement: &Statement,
         forms: &mut Vec<Form>,
         limits: &Limits<'_>,
     ) -> Result<Option<(Extract, Vec<Loss>)>, DatabaseError> {
         let place = || Message::verbatim(query.name());
         let fault = |error, place| self.fault(&error, place, query.text());
-        let cursor = self.connection.execute(&query.statement(self.dialect), (), None);
+        let cursor = self.connection.execute(&statement.text, (), None);
         let Some(mut cursor) = cursor.map_err(|error| fault(error, place()))? else {
             return Err(DatabaseError::Nothing { place: query.name().to_owned() });
         };
-        let columns = self.columns(&mut cursor, query, forms)?;
+        let columns = self.columns(&mut cursor, query, statement, forms)?;
         let descriptions: Vec<BufferDesc> =
             columns.iter().map(|column| column.form.buffer(self.echo.encoding)).collect();
         let size: usize = descriptions.iter().map(|buffer| buffer.bytes_per_row()).sum();
@@ -173,6 +175,7 @@ impl Database {
         &self,
         cursor: &mut impl ResultSetMetadata,
         query: &Query,
+        statement: &Statement,
         forms: &mut Vec<Form>,
     ) -> Result<Vec<Column>, DatabaseError> {
         let fault = |error| self.fault(&error, Message::verbatim(query.name()), query.text());
@@ -203,7 +206,8 @@ impl Database {
                     let sql = cursor.col_data_type(number).map_err(fault)?;
                     let whole = matches!(sql, DataType::Integer | DataType::BigInt);
                     let unsigned = whole && cursor.column_is_unsigned(number).map_err(fault)?;
-                    let form = Form::of(sql, unsigned).in_dialect(self.dialect);
+                    let named = Form::of(sql, unsigned).in_dialect(self.dialect);
+                    let form = statement.form(columns.len()).unwrap_or(named);
                     forms.push(form);
                     form
                 }

@@ -33,12 +33,14 @@
 //! | `echo` | the test whether a driver keeps Chinese text whole |
 //! | `query`, `extract` | queries in files, or whole tables; their answers as Parquet |
 //! | `column`, `declared` | the types in which values are fetched and stored; those of SQLite |
+//! | `casts` | has PostgreSQL write the dates and money that its driver would change |
 //! | `loss` | unreadable cells, and how many the steward accepts |
 //! | `constraints` | the primary and foreign keys of whole tables |
 //! | `load` | writes the tables of a release into a database, all or none |
 //! | `error`, `driver_message` | errors; a driver's messages without values |
 
 mod address;
+mod casts;
 mod column;
 mod constraints;
 mod database;

@@ -55,6 +55,13 @@ pub(crate) fn has_several(sql: &str) -> bool {
     false
 }
 
+/// A single statement without its closing semicolon and the comments behind that.
+pub(crate) fn without_end(sql: &str) -> &str {
+    // Only a semicolon that closes the statement makes another one of what follows it.
+    let mut semicolons = sql.match_indices(';').map(|(at, _)| &sql[..at]);
+    semicolons.find(|before| has_several(&format!("{before}; SELECT"))).unwrap_or(sql)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -604,7 +604,16 @@ fn postgresql_changes_no_date_number_text_or_name_silently() {
     let his = Place::all("silent").into_iter().next().unwrap();
     let query = "SELECT 'infinity'::date AS a, 7654321.01::money AS b, 0.123456789012::float8 AS c";
     let values = read(his.ask(query).unwrap()).into_iter().flat_map(|(_, _, values)| values);
-    assert_eq!(values.collect::<Vec<_>>(), ["0000-00-00", "7654321.01", "0.123456789012"]);
+    assert_eq!(values.collect::<Vec<_>>(), ["9999-12-31", "7654321.01", "0.123456789012"]);
+    for (value, kind, expected) in [
+        ("0044-03-15 BC", "date", "0044-03-15 BC"),
+        ("12345-03-15 10:00", "timestamp", "12345-03-15 10:00:00"),
+        ("-infinity", "timestamp", "0001-01-01T00:00:00"),
+        ("92233720368547758.07", "money", "92233720368547758.07"),
+    ] {
+        let answer = his.ask(&format!("SELECT '{value}'::{kind} AS a; -- one")).unwrap();
+        assert_eq!(read(answer)[0].2, [expected]);
+    }
 
     for (name, value, expected) in [("a", "x\0y", "NUL"), (&"名".repeat(22), "x", "63 bytes")] {
         let values = std::sync::Arc::new(arrow_array::StringArray::from(vec![value]));
