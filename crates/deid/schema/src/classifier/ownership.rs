@@ -1,6 +1,6 @@
 //! Measures a column against the patient: who has its values, and whether a patient keeps one.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::dates;
 use crate::profile::ColumnProfile;
@@ -32,10 +32,23 @@ impl RowCodes {
         RowCodes(rows)
     }
 
-    /// The month of the year in each row of a column of dates.
+    /// The month of the year in each row of a column of dates, except on crowded days.
+    ///
+    /// All survivors leave a study on its closing day. Their status follows from that one day, and
+    /// would seem to follow from its season.
     pub(crate) fn of_months(profile: &ColumnProfile) -> RowCodes {
-        let month = |cell: &String| dates::day(cell).map_or(MISSING, |day| day.month().into());
-        RowCodes(profile.cells.iter().map(month).collect())
+        let days = Vec::from_iter(profile.cells.iter().map(|cell| dates::day(cell)));
+        let mut rows = BTreeMap::new();
+        for day in days.iter().flatten() {
+            *rows.entry(*day).or_insert(0_usize) += 1;
+        }
+
+        let mut counts = Vec::from_iter(rows.values().copied());
+        counts.sort_unstable();
+        let usual = counts.get(counts.len() / 2).copied().unwrap_or(0);
+
+        let ordinary = days.iter().map(|day| day.filter(|day| rows[day] < usual * CROWDED));
+        RowCodes(ordinary.map(|day| day.map_or(MISSING, |day| day.month().into())).collect())
     }
 
     /// Whether knowing another column removes most errors in guessing this one.
@@ -107,5 +120,8 @@ const MISSING: u16 = u16::MAX;
 
 /// With fewer, twelve months explain any column by chance.
 const FEWEST_ERRORS: usize = 20;
+
+/// A crowded day has this many times the rows of the median day.
+const CROWDED: usize = 10;
 
 const FEWEST_RETURNING: usize = 5;

@@ -73,6 +73,16 @@ fn a_flag_for_summer_time_stays_open() {
 }
 
 #[test]
+fn an_outcome_beside_a_closing_day_needs_no_answer() {
+    let row = |n: usize| match n % 3 {
+        0 => format!("P{n:05},{}-{:02}-{:02},1", 2018 + n % 5, n / 3 % 12 + 1, n % 28 + 1),
+        _ => format!("P{n:05},2023-12-31,0"),
+    };
+    let schema = infer([profile("t", "patient_id,exit_date,died", 360, row)]);
+    assert_eq!(schema.assessments()[2].sign, None);
+}
+
+#[test]
 fn unknown_words_are_places_only_if_they_stay_with_the_patient() {
     let word = |number: u64| format!("korv{}th", char::from(b'a' + (number % 9) as u8));
     assert_eq!(judged("q7", |patient, _| word(patient)).1, Some(Clue::PlaceLike));
