@@ -39,7 +39,20 @@ pub fn match_headers(known: &[&str], present: &[&str]) -> Vec<Option<usize>> {
             }
         }
     }
+
+    // Stored dictionaries and study records name a blank header after its neighbour.
+    for (header, found) in known.iter().zip(&mut found).filter(|(_, found)| found.is_none()) {
+        *found = blank_header(header, present).filter(|at| !is_taken[*at]);
+    }
     found
+}
+
+/// The place of the blank header that a name such as `sex_3` stands for: the third from `sex` on.
+fn blank_header(name: &str, present: &[&str]) -> Option<usize> {
+    let (neighbour, number) = name.rsplit_once('_')?;
+    let distance = number.parse::<usize>().ok()?.checked_sub(1)?;
+    let at = present.iter().position(|header| *header == neighbour)?.checked_add(distance)?;
+    (*present.get(at)? == format!("column{}", at + 1)).then_some(at)
 }
 
 /// The name that a header shares with its namesakes and its numbered siblings.
@@ -56,6 +69,13 @@ mod tests {
         let known = ["stay_lodge", "NEUT%", "q1_1", "CD4-", "体重（kg）"];
         let present = ["体重(KG)", "CD4", "q11", "NEUT#", "Stay Lodge"];
         assert_eq!(match_headers(&known, &present), [Some(4), None, None, None, Some(0)]);
+    }
+
+    #[test]
+    fn a_blank_header_is_found_under_the_name_of_its_neighbour() {
+        let known = ["sex", "sex_2", "sex_3", "sex_4"];
+        let present = ["id", "sex", "column3", "column4", "glucose"];
+        assert_eq!(match_headers(&known, &present), [Some(1), Some(2), Some(3), None]);
     }
 
     #[test]

@@ -164,7 +164,7 @@ fn columns_without_a_name_of_their_own_are_given_one_and_data_are_no_names() {
         "{}",
         said.all()
     );
-    assert_eq!(home.text("out/t.csv").lines().next(), Some("pid,day,day_2,num,num_2"));
+    assert_eq!(home.text("out/t.csv").lines().next(), Some("pid,day,column3,num,num_2"));
     refuses(
         "t.csv",
         "110101199003071234,2020-01-01,3\n110101199003071235,2020-01-01,3\n",

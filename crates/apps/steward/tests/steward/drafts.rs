@@ -204,7 +204,15 @@ fn a_column_under_a_blank_header_waits_for_an_answer() {
 
     let mut open = open_columns(&home);
     open.sort();
-    assert_eq!(open, ["sex_2", "sex_3"]);
+    assert_eq!(open, ["column3", "column4"]);
     ok(&home, &format!("deid visits.csv {PLAN}"));
-    assert!(home.column("draft/visits.csv", "sex_2").iter().all(String::is_empty));
+    assert!(home.column("draft/visits.csv", "column3").iter().all(String::is_empty));
+
+    // An answer that is stored under the neighbour's name still applies.
+    let answers = "--by Lin --set unanswered=keep --confirm all";
+    ok(&home, &format!("review visits.csv {PLAN} --schema d.toml {answers}"));
+    let stored = home.text("d.toml").replace("column3", "sex_2").replace("column4", "sex_3");
+    home.write("d.toml", stored);
+    ok(&home, &format!("deid visits.csv {PLAN} --schema d.toml --require-confirmed --out out"));
+    assert!(home.column("out/visits.csv", "column3").iter().all(|cell| !cell.is_empty()));
 }

@@ -114,25 +114,24 @@ impl<'a> OpenColumns<'a> {
             is_numeric: self.samples.median(&table.file, at).is_some(),
         };
         let evidence = column.evidence().or_else(|| self.samples.stray_identifier(table, at));
-        evidence.or_else(|| is_named_after_neighbour(table, at).then(|| UNNAMED.into()))
+        evidence.or_else(|| has_blank_header(table, at).then(|| UNNAMED.into()))
     }
 }
 
-/// Whether a column has the name that a blank header gets, such as `sex_2` right after `sex`. That
-/// suits a merged cell, but is no evidence of what the column holds.
-fn is_named_after_neighbour(table: &Table, at: usize) -> bool {
-    let Some((base, number)) = table.columns[at].name.rsplit_once('_') else { return false };
-    let distance = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
-    let neighbour = distance.and_then(|distance| at.checked_sub(distance));
-    neighbour.is_some_and(|neighbour| table.columns[neighbour].name == base)
+/// Whether a column is only numbered, although an earlier one has a name. It may continue that
+/// one, as under a merged cell, or hold anything else.
+fn has_blank_header(table: &Table, at: usize) -> bool {
+    let mut earlier = table.columns[..at].iter();
+    is_numbered(&table.columns[at].name) && earlier.any(|column| !is_numbered(&column.name))
+}
+
+fn is_numbered(name: &str) -> bool {
+    name.strip_prefix("column").is_some_and(|number| number.parse::<usize>().is_ok())
 }
 
 const MANY_ROWS: usize = 20;
 
-const UNNAMED: Text = Text::new(
-    "may have a blank header, and only its neighbour's name; if so, name it in the export",
-    "表头可能为空，列名取自相邻的列；如是，请在导出文件中为其命名",
-);
+const UNNAMED: Text = Text::new("has no header that says what it holds", "没有说明其内容的表头");
 
 const ONE_DAY: Text = Text::new(
     "has one date for all patients, which reveals their shifts; it may be the time of the export",

@@ -219,21 +219,17 @@ fn merged(upper: &Row, lower: &Row) -> Vec<String> {
 }
 
 /// Gives every column a distinct name, and returns how many columns were renamed. A blank name
-/// continues the name to its left, if there is one.
+/// becomes the column's position, since detectors would trust a name that is borrowed.
 fn name_all(names: &mut [String]) -> u32 {
     let mut renamed = 0;
-    let mut merged: Option<String> = None;
     for i in 0..names.len() {
         let taken = |name: &str, names: &[String]| names[..i].iter().any(|other| other == name);
-        if !names[i].is_empty() {
-            merged = Some(names[i].clone());
-        }
         if !names[i].is_empty() && !taken(&names[i], names) {
             continue;
         }
-        let (base, mut number) = match &merged {
-            None => ("column".to_owned(), i + 1),
-            Some(name) => (format!("{name}_"), 2),
+        let (base, mut number) = match names[i].as_str() {
+            "" => ("column".to_owned(), i + 1),
+            name => (format!("{name}_"), 2),
         };
         let free = |name: &String, names: &[String]| names.iter().all(|other| other != name);
         while !free(&format!("{base}{number}"), names) {

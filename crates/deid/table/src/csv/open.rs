@@ -348,11 +348,8 @@ mod tests {
                 "patient_id,value,value\nP7,5.1,6.2\nP8,4.9,7.0\n",
                 ["patient_id", "value", "value_2"],
             ),
-            // A cell that was merged with the one to its left.
-            (
-                "blood pressure,,sex\n120,80,F\n130,85,M\n",
-                ["blood pressure", "blood pressure_2", "sex"],
-            ),
+            ("blood pressure,,sex\n120,80,F\n130,85,M\n", ["blood pressure", "column2", "sex"]),
+            // A cell that is merged above two names.
             (
                 "patient_id,blood pressure,\n,systolic,diastolic\nP7,120,80\nP8,130,85\n",
                 ["patient_id", "systolic", "diastolic"],
