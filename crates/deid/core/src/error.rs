@@ -188,12 +188,14 @@ pub enum Trouble {
     /// A program has rounded identifiers, so that different patients share one.
     #[error(
         "a spreadsheet has rounded the numbers of this column (or another program has), so \
-         different patients now share a number; export the table again with the column as text"
+         different patients now share a number; export the table again with the column as text, \
+         or do without it: `medveil review --patient TABLE=each-row --set TABLE.COLUMN=remove`"
     )]
     #[coded(
         "value.rounded",
         "该列的数字已被电子表格或其他程序舍入，末位丢失，不同患者因此无法区分；\
-         请将该列设为文本后重新导出"
+         请将该列设为文本后重新导出，或不用该列：\
+         `medveil review --patient 表名=each-row --set 表名.列名=remove`"
     )]
     Rounded,
     /// A value that can be read in two ways. The user must say which one is right.

@@ -115,6 +115,22 @@ fn hidden_text_stays_behind_until_a_person_answers_for_that_document() {
 }
 
 #[test]
+fn a_table_whose_patient_numbers_are_rounded_leaves_once_a_person_gives_them_up() {
+    let (home, mut table) = (home(), String::from("patient_id,sex,glucose\n"));
+    for n in 0..40 {
+        writeln!(table, "2.024{:02}E+13,{},{}.5", n / 2, ["F", "M"][n % 2], 4 + n % 5).unwrap();
+    }
+    home.write("in/visits.csv", table);
+    let refusal = flat(&run(&home, &format!("{DEID} --out a")));
+    assert!(refusal.contains("--patient TABLE=each-row --set TABLE.COLUMN=remove"), "{refusal}");
+
+    confirm(&home, "--patient visits=each-row --set visits.patient_id=remove");
+    release(&home, "b");
+    let released = text(&home, "b/visits.csv");
+    assert!(released.lines().count() == 1 + 40 && !released.contains("E+13"));
+}
+
+#[test]
 fn anonymize_tells_of_hidden_rows_once() {
     let home = home();
     cohort(&home, hide_ten_rows);
