@@ -98,6 +98,8 @@ pub struct ContentCounts {
     pub extensions: LostExtensions,
     /// Images and embedded objects in attachments that were released as text.
     pub omitted_objects: u64,
+    /// Attachments that have covered or invisible text.
+    pub hidden_texts: u64,
     /// Codes that were removed because they hold an identifier.
     pub identifying_codes: u64,
     /// Elements that were removed because FHIR R4 does not allow them.
@@ -113,6 +115,7 @@ impl ContentCounts {
         self.medicine.add(&other.medicine);
         self.extensions.add(&other.extensions);
         self.omitted_objects += other.omitted_objects;
+        self.hidden_texts += other.hidden_texts;
         self.identifying_codes += other.identifying_codes;
         self.unknown_elements += other.unknown_elements;
         self.modified_resources += other.modified_resources;
@@ -143,6 +146,8 @@ pub(crate) struct Review {
     pub(crate) restores_labels: bool,
     /// Whether comments and conclusions are outside the grant of a release.
     pub(crate) withholds_comments: bool,
+    /// Whether attachments are read with their covered and invisible text.
+    pub(crate) reads_hidden: bool,
     /// The people whom the organisation knows.
     pub(crate) list: Option<Arc<KnownList>>,
     /// The people whom the current record names, once a label has needed them.
@@ -175,6 +180,7 @@ impl Review {
                 !rule.action.is_heuristic() || rule.action.parameters() == serde_json::json!({})
             }),
             withholds_comments: study.extract().is_some_and(|given| given.withholds_comments()),
+            reads_hidden: false,
             list: study.known().cloned(),
             people: None,
             flat: None,

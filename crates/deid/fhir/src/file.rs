@@ -158,6 +158,7 @@ pub fn deidentify_to(
     order: Option<&Order>,
     input: impl Read + Send,
     lines: bool,
+    reads_hidden: bool,
     executor: &FhirExecutor,
     suite: Suite,
     keys: &FileKeys,
@@ -166,6 +167,8 @@ pub fn deidentify_to(
 ) -> Result<FhirOutcome, FhirFileError> {
     let spec = demographics::spec();
     let scratches: ReusedValues<(Scratch, Openings)> = ReusedValues::default();
+    let new_scratch =
+        || (executor.scratch_for_file(reads_hidden), Openings::new(&keys.output_leaves));
     let buffers = ReusedValues::default();
     let mut tree = Builder::new(suite);
     let (mut leaves, mut bytes_in) = (Vec::new(), 0);
@@ -180,9 +183,7 @@ pub fn deidentify_to(
             source.next_block_in(buffers.take())
         },
         |block: Block| {
-            let mut scratch = scratches
-                .take()
-                .unwrap_or_else(|| (executor.scratch(), Openings::new(&keys.output_leaves)));
+            let mut scratch = scratches.take().unwrap_or_else(new_scratch);
             let out = buffers.take().unwrap_or_default();
             let done = process(&block, executor, &mut scratch, keys, order, &spec, out);
             scratches.give(scratch);
@@ -232,13 +233,15 @@ pub fn deidentify_to(
 pub fn dry_run(
     input: impl Read + Send,
     lines: bool,
+    reads_hidden: bool,
     executor: &FhirExecutor,
     keys: &FileKeys,
     job: &Job<'_>,
 ) -> Result<bool, FhirFileError> {
     let (spec, mut source) = (demographics::spec(), Lines::new(input, lines, job));
     let (mut has_events, mut extremes, mut scratch) = (false, Extremes::default(), None);
-    let new_scratch = || (executor.scratch(), Openings::new(&keys.output_leaves));
+    let new_scratch =
+        || (executor.scratch_for_file(reads_hidden), Openings::new(&keys.output_leaves));
     pipeline::run(
         job.width(),
         || job.check().map_err(|_| FhirFileError::Interrupted).and_then(|()| source.next_block()),

@@ -122,6 +122,7 @@ use selection::{Filter, FilterScratch};
 use splice::{ByKind, Prepared, Refused, Splicer, Workspace};
 pub use survey::scan as scan_file;
 pub use survey::{by_path, scan_checked};
+pub use texts::has_hidden_text;
 use walk::{Fate, Tape, Walker, What};
 
 /// A plan's rules for FHIR, bound to a study. Threads share it, and each thread has its own
@@ -486,6 +487,13 @@ impl FhirExecutor {
         skimmer.clear();
         Walker::new(&sample, automaton, tape, skimmer, false).record().is_ok()
             && tape.entries.iter().any(|entry| matches!(entry.what, What::Remove))
+    }
+
+    /// The working memory for a file whose hidden text a person may have answered for.
+    fn scratch_for_file(&self, reads_hidden: bool) -> Scratch {
+        let mut scratch = self.scratch();
+        scratch.work.review.reads_hidden = reads_hidden;
+        scratch
     }
 
     /// Creates the working memory for one thread.

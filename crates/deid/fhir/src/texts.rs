@@ -9,7 +9,9 @@ use medveil_deid_core::detect::header_kind;
 use medveil_deid_core::input;
 use medveil_deid_core::kind::Kind;
 use medveil_documents::cda::Cda;
-use medveil_documents::{Container, decode_markup};
+use medveil_documents::{Container, Extracted, decode_markup};
+use memchr::memmem;
+use serde_json::Value;
 
 use crate::node::Node;
 use crate::screen::find_id;
@@ -30,10 +32,13 @@ impl<'a> Splicer<'a> {
         match ty {
             "base64Binary" => {
                 let media_type = self.node(at.entry.parent).member_text("contentType");
-                let attachment = read_attachment(&media_type.unwrap_or_default(), text);
+                let (media_type, review) = (media_type.unwrap_or_default(), &mut self.work.review);
+                let attachment = read_attachment(&media_type, text, review.reads_hidden);
+                let has_hidden = attachment.as_ref().is_some_and(|body| body.has_hidden);
+                review.counts.hidden_texts += u64::from(has_hidden);
                 self.clean_extracted(at, attachment, Document::write)
             }
-            "xhtml" => self.clean_extracted(at, read_html(text.as_bytes()), narrative),
+            "xhtml" => self.clean_extracted(at, read_html(text.as_bytes(), false), narrative),
             _ => self.clean_plain(at, text),
         }
     }
@@ -72,10 +77,11 @@ impl<'a> Splicer<'a> {
     fn clean_extracted(
         &mut self,
         at: &Place<'_>,
-        extracted: Option<Text>,
+        extracted: Option<Extracted>,
         write: fn(&str) -> String,
     ) -> Result<Effect, Refused> {
-        let Some(Text { text, omitted }) = extracted.filter(|found| !found.text.trim().is_empty())
+        let Some(Extracted { text, omitted, .. }) =
+            extracted.filter(|found| !found.text.trim().is_empty())
         else {
             return Ok(Effect::Removed);
         };
@@ -120,16 +126,31 @@ impl<'a> Splicer<'a> {
     }
 }
 
-/// The text of an attachment or a narrative.
-struct Text {
-    text: String,
-    /// The number of images and embedded objects that are not in it.
-    omitted: usize,
+/// Whether an attachment in a record has covered or invisible text.
+pub fn has_hidden_text(record: &[u8]) -> bool {
+    let record = record.strip_prefix(b"\xef\xbb\xbf").unwrap_or(record);
+
+    // Few records have attachments, so the others are not parsed.
+    memmem::find(record, b"\"data\"").is_some()
+        && serde_json::from_slice::<Value>(record).is_ok_and(|json| hides_text(&json))
+}
+
+fn hides_text(json: &Value) -> bool {
+    match json {
+        Value::Array(items) => items.iter().any(hides_text),
+        Value::Object(members) => {
+            let media_type = json["contentType"].as_str().unwrap_or_default();
+            let body =
+                json["data"].as_str().and_then(|data| read_attachment(media_type, data, true));
+            body.is_some_and(|body| body.has_hidden) || members.values().any(hides_text)
+        }
+        _ => false,
+    }
 }
 
 /// `None` for broken base64, images, and structured data other than CDA, in which names have no
 /// context that the text model knows.
-fn read_attachment(media_type: &str, encoded: &str) -> Option<Text> {
+fn read_attachment(media_type: &str, encoded: &str, reads_hidden: bool) -> Option<Extracted> {
     if encoded.len() > MAX_ATTACHMENT {
         return None;
     }
@@ -142,9 +163,9 @@ fn read_attachment(media_type: &str, encoded: &str) -> Option<Text> {
         _ => "",
     };
     match Container::detect(name, &bytes[..bytes.len().min(64 << 10)]) {
-        Some(Container::Html) => read_html(&bytes),
-        Some(Container::Cda) => read_cda(&bytes),
-        Some(container) => extract(container, &bytes),
+        Some(Container::Html) => read_html(&bytes, reads_hidden),
+        Some(Container::Cda) => read_cda(&bytes, reads_hidden),
+        Some(container) => extract(container, &bytes, reads_hidden),
         None => {
             let text = input::decode(&bytes).ok()?;
             let start = text.trim_start();
@@ -154,30 +175,31 @@ fn read_attachment(media_type: &str, encoded: &str) -> Option<Text> {
                 _ => false,
             };
             let is_binary = text.contains(|c: char| c.is_control() && !c.is_whitespace());
-            (is_prose && !is_binary && !start.starts_with("MSH|"))
-                .then_some(Text { text, omitted: 0 })
+            (is_prose && !is_binary && !start.starts_with("MSH|")).then_some(Extracted {
+                text,
+                omitted: 0,
+                has_hidden: false,
+            })
         }
     }
 }
 
-fn read_cda(bytes: &[u8]) -> Option<Text> {
+fn read_cda(bytes: &[u8], reads_hidden: bool) -> Option<Extracted> {
     let xml = decode_markup(bytes, &|bytes: &[u8]| input::decode(bytes).ok()).ok()?;
-    let body = Cda::parse(&xml).ok()?.to_cleaned_text();
-    Some(Text { omitted: body.omitted, text: body.text })
+    Some(Cda::parse(&xml).ok()?.reading_hidden(reads_hidden).to_cleaned_text())
 }
 
-fn read_html(bytes: &[u8]) -> Option<Text> {
+fn read_html(bytes: &[u8], reads_hidden: bool) -> Option<Extracted> {
     let mut html = decode_markup(bytes, &|bytes: &[u8]| input::decode(bytes).ok()).ok()?;
     // Servers send the narrative blocks of CDA as HTML. Their words must not run together.
     for end in ["</item>", "</paragraph>"] {
         html = html.replace(end, "<br>");
     }
-    extract(Container::Html, html.as_bytes())
+    extract(Container::Html, html.as_bytes(), reads_hidden)
 }
 
-fn extract(container: Container, bytes: &[u8]) -> Option<Text> {
-    let extracted = container.extract(bytes, &|bytes: &[u8]| input::decode(bytes).ok()).ok()?;
-    Some(Text { omitted: extracted.omitted, text: extracted.text })
+fn extract(container: Container, bytes: &[u8], reads_hidden: bool) -> Option<Extracted> {
+    container.extract_as(bytes, &|bytes: &[u8]| input::decode(bytes).ok(), reads_hidden).ok()
 }
 
 fn narrative(text: &str) -> String {

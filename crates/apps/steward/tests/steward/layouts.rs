@@ -115,6 +115,41 @@ fn hidden_text_stays_behind_until_a_person_answers_for_that_document() {
 }
 
 #[test]
+fn hidden_text_in_an_attachment_stays_behind_until_a_person_answers_for_its_file() {
+    // `<p>Seen with a cough.</p><p hidden>The wound is healing.</p>`, and its visible text.
+    let page = "PHA+U2VlbiB3aXRoIGEgY291Z2guPC9wPjxwIGhpZGRlbj5UaGUgd291bmQgaXMgaGVhbGluZy48L3A+";
+    let visible = "\"U2VlbiB3aXRoIGEgY291Z2guCg==\"";
+    let resource = serde_json::json!({
+        "resourceType": "DocumentReference",
+        "id": "n1",
+        "status": "current",
+        "subject": { "reference": "Patient/p1" },
+        "content": [{ "attachment": { "contentType": "text/html", "data": page } }],
+    });
+    let document = format!(
+        "<ClinicalDocument xmlns='urn:hl7-org:v3'><component><nonXMLBody>\
+         <text mediaType='text/html' representation='B64'>{page}</text>\
+         </nonXMLBody></component></ClinicalDocument>"
+    );
+    let home = home();
+    home.write("in/visits.csv", visits(0..40));
+    home.write("in/notes.ndjson", format!("{resource}\n"));
+    home.write("in/summary.xml", document);
+
+    let asked = confirm(&home, "");
+    assert!(asked.contains("notes.ndjson.hidden-text=read"), "{asked}");
+    assert!(release(&home, "a").contains("hidden-text=read"));
+    assert!(home.text("a/notes.ndjson").contains(visible));
+    assert!(!home.text("a/summary.xml").contains("healing"));
+
+    confirm(&home, "--layout notes.ndjson.hidden-text=read --layout summary.xml.hidden-text=read");
+    assert!(!release(&home, "b").contains("invisible text"));
+    let notes = home.text("b/notes.ndjson");
+    assert!(notes.contains("\"data\"") && !notes.contains(visible));
+    assert!(home.text("b/summary.xml").contains("healing"));
+}
+
+#[test]
 fn a_table_whose_patient_numbers_are_rounded_leaves_once_a_person_gives_them_up() {
     let (home, mut table) = (home(), String::from("patient_id,sex,glucose\n"));
     for n in 0..40 {

@@ -14,7 +14,11 @@ pub(super) fn is_attachment(node: Node<'_, '_>) -> bool {
 }
 
 /// `None` if the attachment is no text, is damaged, or exceeds the budget of its document.
-pub(super) fn read(node: Node<'_, '_>, budget: &mut Budget) -> Option<Extracted> {
+pub(super) fn read(
+    node: Node<'_, '_>,
+    budget: &mut Budget,
+    reads_hidden: bool,
+) -> Option<Extracted> {
     let mut bytes = own_text(node).into_bytes();
     if is_base64(node) {
         bytes.retain(|byte| !byte.is_ascii_whitespace());
@@ -30,9 +34,16 @@ pub(super) fn read(node: Node<'_, '_>, budget: &mut Budget) -> Option<Extracted>
     if matches!(container, Container::Pdf | Container::Docx) {
         budget.spend(MAX_SIZE / MAX_PACKED).ok()?;
     }
-    let extracted = container.extract(&bytes, &|_| None).ok()?;
+    let extracted = container.extract_as(&bytes, &|_| None, reads_hidden).ok()?;
     budget.spend(extracted.text.len()).ok()?;
     Some(extracted)
+}
+
+/// Whether an attachment of the document has covered or invisible text.
+pub(super) fn have_hidden_text(root: Node<'_, '_>) -> bool {
+    let mut budget = Budget::new("CDA");
+    let mut nodes = root.descendants().filter(|node| is_attachment(*node));
+    nodes.any(|node| read(node, &mut budget, true).is_some_and(|body| body.has_hidden))
 }
 
 /// `method` is a code of HL7's `CompressionAlgorithm`.

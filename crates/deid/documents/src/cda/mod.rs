@@ -32,6 +32,7 @@ use crate::{DocumentError, Extracted, xml};
 /// A parsed document.
 pub struct Cda<'a> {
     document: Document<'a>,
+    reads_hidden: bool,
 }
 
 /// A non-empty value of a document.
@@ -98,19 +99,31 @@ impl<'a> Cda<'a> {
         if kinds::name(root) != "ClinicalDocument" || writer::prefix(root) != Some("") {
             return Err(DocumentError::Unsupported("XML other than CDA Release 2"));
         }
-        Ok(Cda { document })
+        Ok(Cda { document, reads_hidden: false })
+    }
+
+    /// Reads the covered and invisible text of its attachments too, if `reads_hidden`.
+    #[must_use]
+    pub fn reading_hidden(self, reads_hidden: bool) -> Cda<'a> {
+        Cda { reads_hidden, ..self }
+    }
+
+    /// Whether an attachment has such text.
+    pub fn has_hidden_text(&self) -> bool {
+        attachments::have_hidden_text(self.document.root_element())
     }
 
     /// Writes the document with the value that `decide` returns for each field; `None` removes it.
     /// Unknown elements and unreadable attachments are counted as omitted.
     pub fn rewrite(&self, decide: &mut dyn FnMut(&Field<'_>) -> Option<String>) -> Extracted {
-        Writer::new(decide).document(self.document.root_element())
+        Writer::new(decide, self.reads_hidden).document(self.document.root_element())
     }
 
     /// The body as plain text, for a document that is attached to another. Only the header tells
     /// whom it names, so these people are already replaced by tags. Dates are left to the caller.
     pub fn to_cleaned_text(&self) -> Extracted {
-        let (body, people) = (text::extract(self.document.root_element()), self.people());
+        let body = text::extract(self.document.root_element(), self.reads_hidden);
+        let people = self.people();
         let known = Known::new(people.everybody.iter().map(|(kind, value)| (*kind, &**value)));
         let cleaner = Cleaner::of(Scope::Passage).except_kinds(&[Kind::EventDate]);
         let mut text = String::new();

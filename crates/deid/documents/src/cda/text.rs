@@ -12,16 +12,17 @@ use crate::draft::{Draft, Style};
 use crate::error::Budget;
 
 /// Titles, narratives and an unstructured body. The coded entries count as one omission.
-pub(super) fn extract(root: Node<'_, '_>) -> Extracted {
+pub(super) fn extract(root: Node<'_, '_>, reads_hidden: bool) -> Extracted {
     let (mut out, mut budget) = (Draft::default(), Budget::new("CDA"));
     for node in root.descendants().filter(Node::is_element) {
         match (name(parent(node)), name(node)) {
             ("nonXMLBody", "text") if attachments::is_attachment(node) => {
-                let body = attachments::read(node, &mut budget);
-                let Extracted { text, omitted, .. } =
+                let body = attachments::read(node, &mut budget, reads_hidden);
+                let Extracted { text, omitted, has_hidden } =
                     body.unwrap_or(Extracted { omitted: 1, ..Extracted::default() });
                 out.text.push_str(&text);
                 out.omitted += omitted;
+                out.has_hidden |= has_hidden;
             }
             ("ClinicalDocument" | "section", "title") | ("section" | "nonXMLBody", "text") => {
                 write_children(node, Style::default(), &mut out);

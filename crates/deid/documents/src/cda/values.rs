@@ -181,11 +181,12 @@ impl Writer<'_> {
 
     /// Replaces an embedded document by its cleaned text.
     fn attachment(&mut self, node: Node<'_, '_>, element: &mut Element) {
-        let Some(attached) = attachments::read(node, &mut self.budget) else {
+        let Some(attached) = attachments::read(node, &mut self.budget, self.reads_hidden) else {
             self.out.omitted += 1;
             return element.mask();
         };
         self.out.omitted += attached.omitted;
+        self.out.has_hidden |= attached.has_hidden;
         element.set("mediaType", "text/plain");
         element.content = self.ask(node, Some(Kind::FreeText), &attached.text, false);
         if element.content.is_none() {

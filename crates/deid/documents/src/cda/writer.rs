@@ -20,6 +20,7 @@ pub(super) struct Writer<'a> {
     pub(super) codes: HashMap<String, Option<Kind>>,
     /// Limits the work on attachments.
     pub(super) budget: Budget,
+    pub(super) reads_hidden: bool,
     /// XML IDs are renumbered, since systems build them from record numbers and dates.
     ids: BTreeMap<String, usize>,
     seen: [bool; ATTRIBUTES.len()],
@@ -46,9 +47,12 @@ impl Element {
 }
 
 impl<'a> Writer<'a> {
-    pub(super) fn new(decide: &'a mut dyn FnMut(&Field<'_>) -> Option<String>) -> Self {
+    pub(super) fn new(
+        decide: &'a mut dyn FnMut(&Field<'_>) -> Option<String>,
+        reads_hidden: bool,
+    ) -> Self {
         let (out, texts, codes, ids, seen) = Default::default();
-        Writer { decide, out, texts, codes, budget: Budget::new("CDA"), ids, seen }
+        Writer { decide, out, texts, codes, budget: Budget::new("CDA"), reads_hidden, ids, seen }
     }
 
     pub(super) fn document(mut self, root: Node<'_, '_>) -> Extracted {

@@ -97,10 +97,12 @@ impl CdaDocuments {
         self.identified.extend(outcome.identified);
         self.identified.sort();
         self.identified.dedup();
+        let (warning, advice) = task.source.unanswered_text(outcome.has_hidden).unzip();
         Ok(SourceChanges {
+            notes: Vec::from_iter(advice),
             rules: outcome.counts.into_iter().collect(),
             loss: outcome.loss,
-            warnings: documents::omission(outcome.omitted).into_iter().collect(),
+            warnings: documents::omission(outcome.omitted).into_iter().chain(warning).collect(),
             ..texts::write(task, FORMAT, &bytes, outcome.xml.as_bytes(), job)?
         })
     }
@@ -139,6 +141,7 @@ impl CdaDocuments {
             |error| DatasetError::File { file: source.path.display().to_string(), error };
         let opened = documents::open(source, Container::Cda, job).map_err(unreadable)?;
         let document = Cda::parse(&opened.text).map_err(|error| unreadable(error.into()))?;
+        let document = document.reading_hidden(source.reads_hidden_text());
         let (people, leaf) = (document.people(), merkle::leaf(&keys.input_leaves, &opened.bytes));
         let found = source.patient.as_deref();
         let by_path = request.plan.notes.map(|n| (n.kind, text_names::patient(n, source)));

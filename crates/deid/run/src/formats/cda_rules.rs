@@ -47,6 +47,7 @@ pub(super) struct CdaOutcome {
     /// Empty if a rule drops the document.
     pub(super) xml: String,
     pub(super) omitted: usize,
+    pub(super) has_hidden: bool,
     pub(super) counts: BTreeMap<Option<usize>, Counts>,
     pub(super) labelled: Vec<Labelled>,
     pub(super) content: ContentTally,
@@ -174,6 +175,7 @@ impl CdaRules {
         let outcome = CdaOutcome {
             xml: if pass.is_dropped { String::new() } else { written.text },
             omitted: written.omitted,
+            has_hidden: written.has_hidden,
             loss: self.loss(&pass.occurrences),
             before: people.attributes.clone(),
             after,

@@ -6,14 +6,14 @@ use std::path::Path;
 
 use medveil_deid_core::csv::encoding::{Encoding, note_text};
 use medveil_deid_core::job::Job;
+use medveil_documents::cda::Cda;
 use medveil_documents::{Container, DocumentError, Extracted, MAX_SIZE, decode_markup, json_lines};
 use medveil_report::Warning;
 use medveil_scratch::{Content, Spool};
 use medveil_words::Words;
 
 use super::recognise::ends_in;
-use super::{Format, sheets};
-use crate::layouts::hidden::is_read;
+use super::{Format, resources, sheets};
 use crate::source::{Source, SourceError, Sources, bare};
 use crate::spool::SpoolFile;
 
@@ -46,14 +46,15 @@ pub(super) fn open(
         return Ok(OpenDocument { bytes, text, omitted: 0, has_hidden: false });
     }
     let Extracted { text, omitted, has_hidden } =
-        container.extract_as(&bytes, &fallback, is_read(source.layout.hidden_text))?;
+        container.extract_as(&bytes, &fallback, source.reads_hidden_text())?;
     Ok(OpenDocument { bytes, text, omitted, has_hidden })
 }
 
-/// Whether a source is a document with covered or invisible text, which may be all that it has.
+/// Whether a source is a document with covered or invisible text, which may be all that it has, or
+/// has such an attachment.
 pub(crate) fn has_hidden_text(source: &Source) -> bool {
-    let Some(container) = source.container.filter(|container| *container != Container::Cda) else {
-        return false;
+    let Some(container) = source.container else {
+        return is_fhir(source) && resources::has_hidden_text(source);
     };
     let mut bytes = Vec::new();
     let read = source
@@ -62,8 +63,23 @@ pub(crate) fn has_hidden_text(source: &Source) -> bool {
 
     // A document that cannot be read is reported as a loss.
     let fallback = |bytes: &[u8]| note_text(bytes, None).ok();
-    read.is_ok()
-        && container.extract_as(&bytes, &fallback, true).is_ok_and(|extracted| extracted.has_hidden)
+    if read.is_err() {
+        false
+    } else if container == Container::Cda {
+        let xml = decode_markup(&bytes, &fallback).unwrap_or_default();
+        Cda::parse(&xml).is_ok_and(|document| document.has_hidden_text())
+    } else {
+        container.extract_as(&bytes, &fallback, true).is_ok_and(|extracted| extracted.has_hidden)
+    }
+}
+
+/// Whether a source is of a format that can hide text.
+pub(crate) fn may_hide_text(source: &Source) -> bool {
+    source.container.is_some() || is_fhir(source)
+}
+
+fn is_fhir(source: &Source) -> bool {
+    matches!(source.format, Format::FhirNdjson | Format::FhirJson)
 }
 
 /// The extension of a source in the release.

@@ -1,7 +1,7 @@
 //! Files of FHIR resources. A record is a line of NDJSON or a whole file, with a resource or a
 //! Bundle.
 
-use std::io::{BufRead as _, BufReader};
+use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -16,6 +16,7 @@ use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::relabel::Labeller;
 use medveil_deid_core::study::{Prf, Suite};
+use medveil_documents::MAX_SIZE;
 use medveil_errors::Message;
 use medveil_fhir::recode::Recoder;
 use medveil_fhir::{
@@ -305,7 +306,8 @@ impl RecodableFormat for ResourceRun {
         keys: &FileKeys,
         job: &Job<'_>,
     ) -> Result<bool, DatasetError> {
-        medveil_fhir::dry_run(content(source)?, is_ndjson(source), &self.executor, keys, job)
+        let (lines, reads_hidden) = (is_ndjson(source), source.reads_hidden_text());
+        medveil_fhir::dry_run(content(source)?, lines, reads_hidden, &self.executor, keys, job)
             .map_err(|error| in_source(source, error))
     }
 }
@@ -362,13 +364,28 @@ impl RecordFormat for ResourceRun {
         let SourceTask { request, source, keys, .. } = task;
         let (suite, lines) = (request.study.suite(), is_ndjson(source));
         let (executor, patients) = (&self.executor, &mut self.patients);
+        let (reads_hidden, hidden_before) =
+            (source.reads_hidden_text(), executor.content().hidden_texts);
         let done = task.write(lines, job, |input, outgoing, order| {
             medveil_fhir::deidentify_to(
-                outgoing, order, input, lines, executor, suite, keys, patients, job,
+                outgoing,
+                order,
+                input,
+                lines,
+                reads_hidden,
+                executor,
+                suite,
+                keys,
+                patients,
+                job,
             )
             .map_err(|error| in_source(source, error))
         })?;
         self.tally.add(&done.tally);
+
+        let has_hidden = self.executor.content().hidden_texts > hidden_before;
+        let (warning, advice) = source.unanswered_text(has_hidden).unzip();
+        self.warnings.extend(warning);
         Ok(SourceChanges {
             format: done.format,
             rules: done.rule_counts(request.plan),
@@ -381,7 +398,7 @@ impl RecordFormat for ResourceRun {
             origins: None,
             losses: Vec::new(),
             warnings: std::mem::take(&mut self.warnings),
-            notes: Vec::new(),
+            notes: Vec::from_iter(advice),
         })
     }
 
@@ -408,6 +425,26 @@ pub(crate) fn outline(sources: &mut [Source], job: &Job<'_>) {
     for source in sources.iter_mut().filter(|source| source.format == super::Format::FhirNdjson) {
         source.outline =
             source.content().map(|input| Outline::read(input, job)).unwrap_or_default();
+    }
+}
+
+/// Whether an attachment in the file has covered or invisible text. Faults of the file are left to
+/// its scan, which reports them.
+pub(super) fn has_hidden_text(source: &Source) -> bool {
+    let Ok(mut input) = source.content().map(BufReader::new) else { return false };
+    loop {
+        let (mut rest, mut record) = ((&mut input).take(MAX_SIZE as u64), Vec::new());
+        let read = if is_ndjson(source) {
+            rest.read_until(b'\n', &mut record)
+        } else {
+            rest.read_to_end(&mut record)
+        };
+        if read.is_err() || record.is_empty() {
+            return false;
+        }
+        if medveil_fhir::has_hidden_text(&record) {
+            return true;
+        }
     }
 }
 

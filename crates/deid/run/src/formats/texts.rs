@@ -37,7 +37,6 @@ use super::kind_filters::KindFilters;
 use super::recognise::UnknownFile;
 use super::{FormatError, content_report, text_names};
 use crate::error::DatasetError;
-use crate::layouts::hidden;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
 use crate::request::Request;
@@ -253,10 +252,9 @@ impl TextRun {
             Effect::Replaced => counts.changed += 1,
             Effect::Removed | Effect::DropRecord => counts.removed += 1 - counts.invalid,
         }
-        let is_unanswered = has_hidden && source.layout.hidden_text.is_none();
-        let warning = is_unanswered.then(|| Warning { code: "hidden", words: hidden::text_note() });
+        let (warning, advice) = source.unanswered_text(has_hidden).unzip();
         Ok(SourceChanges {
-            notes: Vec::from_iter(is_unanswered.then(|| source.advice_on_text())),
+            notes: Vec::from_iter(advice),
             rules: vec![(self.rule.as_ref().map(|rule| rule.index), counts)],
             loss: self.rule.as_ref().and_then(|rule| rule.loss),
             warnings: documents::omission(omitted).into_iter().chain(warning).collect(),

@@ -7,6 +7,7 @@ use medveil_deid_core::cell::same_header;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Class;
 use medveil_errors::{Message, message};
+use medveil_report::Warning;
 use medveil_schema::{Inclusion, Schema, Table, table_name};
 use medveil_words::{Words, counted, words};
 use serde::Serialize;
@@ -98,8 +99,20 @@ impl Source {
         Some(advice(&statement))
     }
 
+    /// Whether a person has said that its covered and invisible text belongs to the data.
+    pub(crate) fn reads_hidden_text(&self) -> bool {
+        is_read(self.layout.hidden_text)
+    }
+
+    /// The warning and the advice for a source that `has_hidden` text, until a person answers.
+    pub(crate) fn unanswered_text(&self, has_hidden: bool) -> Option<(Warning, Words)> {
+        let is_unanswered = has_hidden && self.layout.hidden_text.is_none();
+        is_unanswered
+            .then(|| (Warning { code: "hidden", words: text_note() }, self.advice_on_text()))
+    }
+
     /// The statement that would answer for the hidden text of this document.
-    pub(crate) fn advice_on_text(&self) -> Words {
+    fn advice_on_text(&self) -> Words {
         advice(&format!("{}.hidden-text", self.input_name().escape_debug()))
     }
 
@@ -218,7 +231,7 @@ pub(crate) fn absence_in_doubt(sources: &[Source]) -> Option<Message> {
 }
 
 /// What is said of a document's hidden text.
-pub(crate) fn text_note() -> Words {
+fn text_note() -> Words {
     words!("covered or invisible text is left out", "被遮盖或不可见的文字未纳入")
 }
 

@@ -9,6 +9,7 @@ use medveil_schema::{CellRange, Header, Inclusion, StatedLayout};
 
 use super::cut::{RowFate, cut};
 use crate::formats::Format;
+use crate::formats::documents::may_hide_text;
 use crate::intake::{declared, quote_as_recorded};
 use crate::packing::Packing;
 use crate::source::{Source, SourceError, Sources, invalid, read_error};
@@ -33,7 +34,7 @@ pub(crate) fn apply(sources: &mut Sources) -> Result<(), SourceError> {
         source.layout = sources.layout_of(&source.name);
         follow(source).map_err(|error| read_error(&source.path, error))?;
     }
-    for document in files.iter_mut().filter(|source| source.container.is_some()) {
+    for document in files.iter_mut().filter(|source| may_hide_text(source)) {
         document.layout.hidden_text = sources.layout_of(&document.name).hidden_text;
     }
     sources.files = files;

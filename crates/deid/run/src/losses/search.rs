@@ -21,7 +21,6 @@ use crate::error::{DatasetError, is_malformed};
 use crate::formats::documents::has_hidden_text;
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, messages, texts};
-use crate::layouts::hidden::is_read;
 use crate::layouts::{Layouts, reading};
 use crate::request::Request;
 use crate::scan::{Scanned, scan_checked};
@@ -217,7 +216,7 @@ pub(crate) fn scan_readable(
     let mut files = Vec::new();
     let mut sources = Vec::new();
     for mut source in found.files {
-        source.hidden.text = !is_read(source.layout.hidden_text) && has_hidden_text(&source);
+        source.hidden.text = !source.reads_hidden_text() && has_hidden_text(&source);
         match scan_checked(&source, options, job) {
             Ok((scanned, damaged)) => {
                 let is_lost = scanned.columns.is_empty() && damaged.len() >= source.images.len();
