@@ -44,14 +44,43 @@ impl SealedNames {
         Ok(SealedNames { folder: folder.to_owned(), secret, names: BTreeSet::new() })
     }
 
+    /// Hides the names that a folder still shows, apart from the file `kept`. The new list is
+    /// written at `partial` first. The files stay readable if this is interrupted.
+    pub fn hide(folder: &Path, kept: &str, storage: &Storage, partial: &Path) -> io::Result<()> {
+        let mut hidden = match has_list(folder) {
+            true => SealedNames::open(folder)?,
+            false => SealedNames::new(folder)?,
+        };
+        let mut known = BTreeSet::from([NameList::FILE.to_owned(), kept.to_owned()]);
+        known.extend(hidden.names.iter().map(|name| digest(&hidden.secret, name)));
+        let shown = entries_below(folder, Path::new(""), &known)?;
+        if shown.is_empty() {
+            return Ok(());
+        }
+
+        // INVARIANT: a name is in the list before its file moves.
+        let places = Vec::from_iter(shown.iter().map(|name| hidden.note(name)));
+        hidden.write_list(partial, storage)?;
+        fs::rename(partial, folder.join(NameList::FILE))?;
+        // Windows cannot open a folder.
+        let _ = File::open(folder).and_then(|folder| folder.sync_all());
+
+        for (name, place) in shown.iter().zip(&places) {
+            let path = folder.join(name);
+            if path.symlink_metadata()?.is_dir() {
+                // It is empty by now, unless it has names that no list can hold.
+                let _ = fs::remove_dir(&path);
+                continue;
+            }
+            fs::create_dir_all(place.parent().unwrap_or(folder))?;
+            fs::rename(&path, place)?;
+        }
+        Ok(())
+    }
+
     /// Creates the folders of a file with this relative name, and returns where to write it.
     pub fn place(&mut self, name: impl AsRef<Path>) -> io::Result<PathBuf> {
-        let mut path = self.folder.clone();
-        for part in name.as_ref() {
-            let part = part.to_string_lossy();
-            path.push(digest(&self.secret, &part));
-            self.names.insert(part.into_owned());
-        }
+        let path = self.note(name.as_ref());
         fs::create_dir_all(path.parent().unwrap_or(&self.folder))?;
         Ok(path)
     }
@@ -61,9 +90,32 @@ impl SealedNames {
         if self.names.is_empty() {
             return Ok(());
         }
-        let names = Vec::from_iter(self.names).join("\0");
+        self.write_list(&self.folder.join(NameList::FILE), storage)
+    }
+
+    fn open(folder: &Path) -> io::Result<SealedNames> {
+        let (secret, mut rest) = open_list(folder)?;
+        let mut names = String::new();
+        rest.read_to_string(&mut names)?;
+        let names = names.split('\0').map(str::to_owned).collect();
+        Ok(SealedNames { folder: folder.to_owned(), secret, names })
+    }
+
+    /// Adds the parts of a relative name, and returns where it is stored.
+    fn note(&mut self, name: &Path) -> PathBuf {
+        let mut path = self.folder.clone();
+        for part in name {
+            let part = part.to_string_lossy();
+            path.push(digest(&self.secret, &part));
+            self.names.insert(part.into_owned());
+        }
+        path
+    }
+
+    fn write_list(&self, path: &Path, storage: &Storage) -> io::Result<()> {
+        let names = Vec::from_iter(self.names.iter().map(String::as_str)).join("\0");
         let content = self.secret.as_slice().chain(names.as_bytes());
-        storage.write(&self.folder.join(NameList::FILE), content)?.sync_all()
+        storage.write(path, content)?.sync_all()
     }
 }
 
@@ -76,12 +128,9 @@ impl NameList {
         if !has_list(folder) {
             return Ok(None);
         }
-        let (secret, mut rest) = open_list(folder)?;
-        let mut names = String::new();
-        rest.read_to_string(&mut names)?;
-
-        let entry = |name: &str| (OsString::from(digest(&secret, name)), OsString::from(name));
-        Ok(Some(NameList(names.split('\0').map(entry).collect())))
+        let SealedNames { secret, names, .. } = SealedNames::open(folder)?;
+        let entry = |name: String| (OsString::from(digest(&secret, &name)), OsString::from(name));
+        Ok(Some(NameList(names.into_iter().map(entry).collect())))
     }
 
     /// The list that hides the name of this file or folder. It is empty for an ordinary path.
@@ -117,6 +166,28 @@ fn hiding_folder(path: &Path) -> Option<&Path> {
         return None;
     }
     path.ancestors().skip(1).find(|folder| has_list(folder))
+}
+
+/// The relative names of all that lies in `inner`, each folder after its content. It passes over
+/// the `known` names there, and over those that are no Unicode, which would share a digest.
+fn entries_below(
+    folder: &Path,
+    inner: &Path,
+    known: &BTreeSet<String>,
+) -> io::Result<Vec<PathBuf>> {
+    let mut names = Vec::new();
+    for entry in folder.join(inner).read_dir()? {
+        let entry = entry?;
+        if entry.file_name().to_str().is_none_or(|name| known.contains(name)) {
+            continue;
+        }
+        let name = inner.join(entry.file_name());
+        if entry.file_type()?.is_dir() {
+            names.extend(entries_below(folder, &name, &BTreeSet::new())?);
+        }
+        names.push(name);
+    }
+    Ok(names)
 }
 
 fn has_list(folder: &Path) -> bool {
@@ -159,6 +230,27 @@ mod tests {
 
         let list = NameList::above(&folder.path().join(&name)).unwrap();
         assert_eq!(list.readable(stored.parent().unwrap().file_name().unwrap()), "Ada Brook");
+    }
+
+    #[test]
+    fn names_that_a_folder_shows_join_those_that_it_hides() {
+        let home = tempfile::tempdir().unwrap();
+        let (folder, partial) = (home.path().join("copy"), home.path().join("partial"));
+        let mut names = SealedNames::new(&folder).unwrap();
+        fs::write(names.place("Ada Brook/chest.dcm").unwrap(), "image").unwrap();
+        names.finish(&Storage::Temporary).unwrap();
+        fs::create_dir_all(folder.join("Ada Brook/empty")).unwrap();
+        fs::write(folder.join("Ada Brook/visit.json"), "visit").unwrap();
+        fs::write(folder.join("kept.toml"), "kept").unwrap();
+
+        // The second call finds nothing left to do.
+        for _ in 0..2 {
+            SealedNames::hide(&folder, "kept.toml", &Storage::Temporary, &partial).unwrap();
+            assert_eq!(read(folder.join("Ada Brook/chest.dcm")).unwrap(), b"image");
+            assert_eq!(read(folder.join("Ada Brook/visit.json")).unwrap(), b"visit");
+            assert!(!folder.join("Ada Brook").exists() && folder.join("kept.toml").exists());
+            assert_eq!(folder.read_dir().unwrap().count(), 3);
+        }
     }
 
     /// Nodes keep such names, so their form is fixed.

@@ -1,12 +1,14 @@
-//! Keeps the copies of a dataset's versions encrypted under the dataset's key.
+//! Keeps the copies of a dataset's versions, and their names, encrypted under the dataset's key.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
+use medveil_omop::Binding;
 use medveil_run::copies;
-use medveil_scratch::{Seal, Storage};
+use medveil_scratch::{NameList, Seal, SealedNames, Storage};
 
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, file_fault};
@@ -37,7 +39,33 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if folder.exists() && !copies::has_key(&folder) {
             self.seal_copies(dataset, &folder)?;
         }
+        for version in self.copies(dataset.label)? {
+            self.hide_names(dataset, version)?;
+        }
         copies::note_key(&folder, &dataset.key).map_err(file_fault(&folder))
+    }
+
+    /// Hides the names that a copy still shows. A copy under another key waits for that key.
+    pub(crate) fn hide_names(
+        &self,
+        dataset: &DatasetSettings,
+        version: u64,
+    ) -> Result<(), CustodianError> {
+        let copy = self.copy(dataset, version);
+        if !copy.is_dir() || is_locked(&copy) {
+            return Ok(());
+        }
+        let storage = self.storage(dataset).map_err(|it| CustodianError::Job(it.to_string()))?;
+        let partial = self.copies_folder(dataset).join("sealing.partial");
+        let modified = copy.metadata().and_then(|it| it.modified()).map_err(file_fault(&copy))?;
+
+        // A damaged copy must not keep the custodian from serving the other versions.
+        if let Err(error) = SealedNames::hide(&copy, Binding::FILE, &storage, &partial) {
+            let label = dataset.label;
+            tracing::warn!(%label, version, %error, "cannot hide the names in a copy");
+        }
+        restore_time(&copy, modified);
+        remove(&partial)
     }
 
     /// Encrypts the plain files in a folder of copies, one at a time. It can be repeated.
@@ -56,7 +84,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
 /// Whether a copy was made under another key than the dataset's present one.
 pub(crate) fn is_locked(copy: &Path) -> bool {
-    let first = files_under(copy).ok().and_then(|files| files.into_iter().next());
+    let list = Some(copy.join(NameList::FILE)).filter(|list| list.is_file());
+    let first = list.or_else(|| files_under(copy).ok()?.into_iter().next());
     first.is_some_and(|file| Seal::of(&file).is_ok_and(|seal| seal == Seal::Locked))
 }
 
@@ -79,14 +108,18 @@ fn seal_files(folder: &Path, storage: &Storage, partial: &Path) -> io::Result<()
     Ok(())
 }
 
-/// A folder keeps its time, which tells doctors how old its data are.
 fn replace(partial: &Path, path: &Path) -> io::Result<()> {
     let folder = path.parent().unwrap_or(path);
     let modified = folder.metadata()?.modified()?;
     fs::rename(partial, path)?;
+    restore_time(folder, modified);
+    Ok(())
+}
+
+/// A folder keeps its time, which tells doctors how old its data are.
+fn restore_time(folder: &Path, modified: SystemTime) {
     // Windows cannot open a folder.
     let _ = File::open(folder).and_then(|folder| folder.set_modified(modified));
-    Ok(())
 }
 
 fn files_under(folder: &Path) -> io::Result<Vec<PathBuf>> {

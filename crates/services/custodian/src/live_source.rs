@@ -295,11 +295,7 @@ impl LiveSources {
         make_private(folder)?;
         let mut hidden = SealedNames::new(folder).map_err(file_fault(folder))?;
         for object in objects {
-            let path = match is_named_as_image(Path::new(&object.name)) {
-                true => hidden.place(&object.name).map_err(file_fault(folder))?,
-                false => folder.join(&object.name),
-            };
-            make_private(path.parent().unwrap_or(folder))?;
+            let path = hidden.place(&object.name).map_err(file_fault(folder))?;
             let mut file = Storage::Temporary.create(&path).map_err(file_fault(&path))?;
             let (runtime, bucket) = self.bucket(label, address, buckets)?;
             let copied = runtime.block_on(bucket.copy(object, &mut file));

@@ -103,7 +103,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// The versions with a copy on disk.
-    fn copies(&self, label: medveil_ledger::Slug) -> Result<Vec<u64>, CustodianError> {
+    pub(crate) fn copies(&self, label: medveil_ledger::Slug) -> Result<Vec<u64>, CustodianError> {
         let folder = self.settings.folder.join("sources").join(label.as_str());
         let entries = match std::fs::read_dir(&folder) {
             Ok(entries) => entries,

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::fs::{self, File};
 
 use medveil_run::formats::Extent;
-use medveil_scratch::Storage;
+use medveil_scratch::{Storage, stored_path};
 
 use crate::changes::{Snapshot, file_at, has_lines, match_records, record_digests};
 use crate::comparison::same_bytes;
@@ -37,6 +37,7 @@ pub(crate) fn restore(
         if order.is_sorted() {
             continue;
         }
+        let path = stored_path(&path).into_owned();
         let partial = path.with_extension("partial");
         let mut all = Vec::new();
         records.each(|_, record| all.push(record.to_vec()))?;

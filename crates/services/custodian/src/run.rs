@@ -19,7 +19,7 @@ use medveil_ledger::{Digest, ReleaseId, Slug};
 use medveil_report::{FileReport, Report, unmet_needs};
 use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Settled};
 use medveil_schema::{Identifiers, Lookups};
-use medveil_scratch::Storage;
+use medveil_scratch::{SealedNames, Storage};
 use medveil_table::register::FROZEN_LABEL;
 use medveil_table::{Hints, Job};
 use serde::{Deserialize, Serialize};
@@ -237,6 +237,7 @@ fn write_input(
         are_covered.push(covered.contains(&true));
     }
     crate::shared_drugs::add(dataset, scope, &mut chosen)?;
+    let mut hidden = SealedNames::new(to).map_err(failed)?;
     for (at, given) in chosen.into_iter().enumerate() {
         let (records, schema) = (&dataset.files[at], &dataset.schema[at]);
         if given.is_empty() {
@@ -245,8 +246,7 @@ fn write_input(
             continue;
         }
         add_owners((records, at), patients.of, purpose, &mut input.facts)?;
-        let path = to.join(&records.name);
-        std::fs::create_dir_all(path.parent().unwrap_or(to)).map_err(failed)?;
+        let path = place(records, to, &mut hidden).map_err(failed)?;
         let mut listed = Vec::with_capacity(given.len() as usize);
         listed.extend(given.iter());
         records.write_part(&listed, &path, &Storage::Temporary)?;
@@ -266,6 +266,7 @@ fn write_input(
         input.settled.insert(records.name.clone(), file);
         input.given.insert(records.name.clone(), given);
     }
+    hidden.finish(&Storage::Temporary).map_err(failed)?;
     let columns: usize = scope.withheld().values().map(BTreeSet::len).sum();
     if uncovered + columns > 0 {
         let release = purpose.release;
@@ -276,6 +277,14 @@ fn write_input(
     }
     input.facts.omitted = omissions::explain(&omitted, scope, patients.of);
     Ok(input)
+}
+
+/// Where a file of the input is written. Images are numbered, so their folder names nobody.
+fn place(records: &Records, to: &Path, hidden: &mut SealedNames) -> std::io::Result<PathBuf> {
+    match records.layout.format().is_folder() {
+        true => Ok(to.join(&records.name)),
+        false => hidden.place(&records.name),
+    }
 }
 
 /// Tells the run the patients of a table that names only a visit or another key. The table that

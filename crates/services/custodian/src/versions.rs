@@ -466,8 +466,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         make_private(&partial)?;
         let storage = self.storage(settings)?;
         let take = |from: &Path, name: &str, to: &Path| {
-            // The folder of the copy is private, and with it all that is below.
-            std::fs::create_dir_all(to.parent().unwrap_or(&partial))?;
             if let Some(known) = before.map(|before| before.join(name))
                 && same_bytes(from, &known)
             {
@@ -475,13 +473,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
             storage.copy(from, to)?.sync_all()
         };
+
+        // Files are often named after their patients.
+        let mut hidden = SealedNames::new(&partial).map_err(file_fault(&partial))?;
         for source in sources.iter().filter(|source| !source.format.is_folder()) {
-            let place = partial.join(&source.name);
+            let place = hidden.place(&source.name).map_err(file_fault(&partial))?;
             take(&source.path, &source.name, &place).map_err(source_file_fault(source))?;
         }
-
-        // Images are often named after their patients. The schema has the names of all else.
-        let mut hidden = SealedNames::new(&partial).map_err(file_fault(&partial))?;
         for (record, image) in (0..).zip(sources.iter().flat_map(Source::images)) {
             let place = hidden.place(&image.name).map_err(file_fault(&partial))?;
             take(&image.path, &image.name, &place).map_err(|error| image_fault(record, error))?;
@@ -603,6 +601,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 crate::ledger::version::<Registered>(&self.ledger, &id, version)?
         {
             self.seal_copies(settings, &self.copy(settings, version))?;
+            self.hide_names(settings, version)?;
             let fingerprint = &registered.value.fingerprint;
             let Some(schema) = self.matching_schema(id, settings, version, fingerprint)? else {
                 let label = settings.label;

@@ -10,7 +10,7 @@ use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
-use medveil_scratch::{NewFile, Storage};
+use medveil_scratch::{NewFile, Storage, stored_path};
 use medveil_table::parquet_record::{cells, columns};
 use medveil_table::{Parquet, ParquetRecords, TableFormat, Written, write_records};
 use sha2::{Digest, Sha256};
@@ -215,7 +215,7 @@ fn named(text: &str) -> Option<String> {
 }
 
 fn read(path: &Path) -> Result<ParquetRecords, String> {
-    let file = File::open(path).map_err(|error| error.to_string())?;
+    let file = File::open(stored_path(path)).map_err(|error| error.to_string())?;
     with_text(ParquetRecords::open(file, MAX_RECORD))
 }
 

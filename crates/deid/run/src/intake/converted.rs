@@ -124,7 +124,7 @@ impl Converted {
         }
 
         // Skipped files show missing parts, and how the tables were mapped.
-        for name in found.skipped.iter().filter(|name| input.join(name).is_file()) {
+        for name in found.skipped.iter().filter(|name| stored_path(&input.join(name)).is_file()) {
             rest.link(&input.join(name), name).map_err(fail)?;
         }
         Ok(rest)

@@ -20,7 +20,7 @@ use medveil_clinical_record::json;
 use medveil_clinical_record::resources::{SHARED_TYPES, own_name, relative_name};
 use medveil_ledger::{Digest, OrganisationId, Slug};
 use medveil_run::formats::Structure;
-use medveil_scratch::{Content, Storage, unseal};
+use medveil_scratch::{Content, Storage, stored_path, unseal};
 use rusqlite::{Connection, OpenFlags, Statement, params};
 use serde_json::Value;
 
@@ -141,7 +141,8 @@ fn build(
             add_codes(&mut insert, (file, records), &lists, storage)?;
             continue;
         }
-        let (original, link) = (copy.join(&records.name), out.join(file.to_string()));
+        let original = stored_path(&copy.join(&records.name)).into_owned();
+        let link = out.join(file.to_string());
         let is_linked = original.is_file() && fs::hard_link(original, &link).is_ok();
         let verbatim = is_linked.then(|| Verbatim::open(&link, records.header())).transpose()?;
         add_runs(&mut insert, (file, records), &patients, verbatim, storage)?;

@@ -296,6 +296,7 @@ fn a_source_that_was_changed_after_it_was_registered_does_not_pass() {
     let world = World::new(40).consenting(1..=40);
     let request = world.granted();
     let copy = world.home.path().join("custodian/sources").join(LABEL).join("1/visits.csv");
+    let copy = medveil_scratch::stored_path(&copy).into_owned();
     // Between the selection and the run, an insider edits the copy. But the openings must come from
     // the registered version.
     let original = String::from_utf8(medveil_scratch::read(&copy).unwrap()).unwrap();

@@ -10,6 +10,7 @@ use medveil_deid_core::plan::builtin;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_omop::{PoolOptions, Site, pool};
+use medveil_scratch::NameList;
 
 use crate::challenge::{audited, caught};
 use crate::traces::{findings, job};
@@ -180,10 +181,12 @@ fn rows_that_contradict_the_registered_mapping_fail_their_audit() {
     fs::remove_file(home.join(format!("plans/mappings/{LABEL}.toml"))).unwrap();
     fs::remove_dir_all(home.join("data")).unwrap();
     fs::create_dir(home.join("data")).unwrap();
-    for file in fs::read_dir(home.join(copy)).unwrap().flatten() {
+    let names = NameList::of_folder(&home.join(&copy)).unwrap().unwrap();
+    let files = fs::read_dir(home.join(copy)).unwrap().flatten();
+    for file in files.filter(|file| file.file_name() != NameList::FILE) {
         let text = String::from_utf8(medveil_scratch::read(file.path()).unwrap()).unwrap();
         let text = text.replace("= 0.05", "= 0.06");
-        fs::write(home.join("data").join(file.file_name()), text).unwrap();
+        fs::write(home.join("data").join(names.readable(&file.file_name())), text).unwrap();
     }
     world.confirm().unwrap();
     let world = world.consenting(1..=15);

@@ -8,6 +8,7 @@ use medveil_custodian::*;
 use medveil_ledger::action::*;
 use medveil_ledger::state::challenge::Challenge;
 use medveil_ledger::*;
+use medveil_scratch::NameList;
 
 use crate::common::key;
 use crate::world::*;
@@ -77,8 +78,10 @@ fn walk(folder: &std::path::Path) -> Vec<String> {
     let mut names = Vec::new();
     let mut open = vec![folder.to_owned()];
     while let Some(at) = open.pop() {
-        for entry in std::fs::read_dir(at).unwrap() {
-            let path = entry.unwrap().path();
+        // Each copy hides its names under a secret of its own.
+        let list = NameList::of_folder(&at).unwrap().unwrap_or_default();
+        for entry in std::fs::read_dir(&at).unwrap() {
+            let path = at.join(list.readable(&entry.unwrap().file_name()));
             if path.is_dir() {
                 open.push(path);
             } else {

@@ -8,6 +8,7 @@ use medveil_ledger::action::DatasetRegister;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::*;
+use medveil_scratch::stored_path;
 
 use crate::challenge::audited;
 use crate::common::{key, organisation};
@@ -96,8 +97,9 @@ fn an_unchanged_export_adds_no_copy_and_unchanged_files_are_shared() {
     #[cfg(unix)]
     {
         use std::os::unix::fs::MetadataExt as _;
-        let inode =
-            |version: &str| copies.join(version).join("visits.csv").metadata().unwrap().ino();
+        let inode = |version: &str| {
+            stored_path(&copies.join(version).join("visits.csv")).metadata().unwrap().ino()
+        };
         let first = inode("1");
         std::fs::write(world.home.path().join("data/more.csv"), table(30..=31)).unwrap();
         assert_eq!((export(&world, &table(1..=20)), inode("2")), (None, first));
@@ -269,7 +271,8 @@ fn a_damaged_table_waits_until_the_steward_accepts_its_loss() {
     accept(&world);
     assert_eq!((fault(&world), version(&world)), (None, 2));
     let copy = world.settings().folder.join("sources").join(LABEL).join("2");
-    assert!(copy.join("visits.csv").exists() && !copy.join("labs.csv").exists());
+    let has = |name: &str| stored_path(&copy.join(name)).exists();
+    assert!(has("visits.csv") && !has("labs.csv"));
 
     // The answer lasts while the file stays as it is.
     assert_eq!((export(&world, &table(1..=21)), version(&world)), (None, 3));

@@ -10,6 +10,7 @@ use medveil_ledger::action::Action;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::*;
+use medveil_scratch::stored_path;
 use medveil_table::{ParquetRecords, parquet_record};
 
 use crate::challenge::*;
@@ -342,7 +343,7 @@ fn a_value_that_was_edited_in_a_bundle_is_caught() {
     let hook = move |point| {
         if point == Point::Picked {
             for number in 1..=30 {
-                let path = copies.join(bundle(number).0);
+                let path = stored_path(&copies.join(bundle(number).0)).into_owned();
                 let text = String::from_utf8(medveil_scratch::read(&path).unwrap()).unwrap();
                 std::fs::write(&path, text.replace("\"final\"", "\"amended\"")).unwrap();
             }

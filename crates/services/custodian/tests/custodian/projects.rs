@@ -337,6 +337,7 @@ fn an_order_waits_for_a_broken_source_and_a_withdrawal_does_not() {
     let copy = world.settings().folder.join("sources/tumours/2/visits.csv");
     write_source(&world, &table(1..=30));
     world.keeper().turn().unwrap();
+    let copy = medveil_scratch::stored_path(&copy).into_owned();
     let hidden = world.home.path().join("hidden");
     fs::rename(&copy, &hidden).unwrap();
     order(&world, request);

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
+use medveil_scratch::{NameList, stored_path};
 
 use crate::challenge::audited;
 use crate::exports::accept;
@@ -29,8 +30,9 @@ fn readable(folder: &Path, text: &str) -> Vec<PathBuf> {
     found
 }
 
-fn copy(world: &World, version: u64) -> PathBuf {
-    world.settings().folder.join(format!("sources/{LABEL}/{version}/visits.csv"))
+/// Where a file of the first version is stored.
+fn copy(world: &World, name: &str) -> PathBuf {
+    stored_path(&world.settings().folder.join(format!("sources/{LABEL}/1/{name}"))).into_owned()
 }
 
 /// Ends the search, even if the test fails.
@@ -82,6 +84,57 @@ fn a_copy_of_images_does_not_show_their_names() {
     assert_eq!(medveil_scratch::read(image).unwrap(), crate::images::slice(3, 2, "NO", 64));
 }
 
+/// A file whose name, and whose folder's, are somebody's.
+const NAMED: &str = "Zhang Wei/Zhang Wei 13800138000.csv";
+
+/// Twenty patients who consent, and one who does not and has that file.
+fn named_world() -> World {
+    let files = [("visits.csv", table(1..=20)), (NAMED, table([21]))];
+    let world = World::new(1).holding(files.map(|(name, text)| (name.to_owned(), text)), PLAN);
+    world.consenting(1..=20)
+}
+
+fn shows_the_name(folder: &Path) -> bool {
+    format!("{:?}", paths_below(folder)).contains("Zhang Wei")
+}
+
+#[test]
+fn a_custodians_folder_does_not_show_the_names_of_a_sources_files() {
+    let world = named_world();
+    let request = world.granted();
+    world.keeper().turn().unwrap();
+
+    assert!(shows_the_name(&world.home.path().join("data")));
+    assert!(!shows_the_name(&world.settings().folder));
+    assert_eq!(medveil_scratch::read(copy(&world, NAMED)).unwrap(), table([21]).as_bytes());
+    assert_eq!(audited(&world, request, 20).verdict, Verdict::Passed);
+}
+
+#[test]
+fn the_names_in_the_copies_of_an_earlier_program_are_hidden_at_the_start() {
+    let world = named_world();
+    let request = world.granted();
+    world.keeper().turn().unwrap();
+
+    // That program copied the source as it was.
+    let folder = world.settings().folder;
+    let first = folder.join(format!("sources/{LABEL}/1"));
+    fs::remove_dir_all(&first).unwrap();
+    fs::create_dir_all(first.join("Zhang Wei")).unwrap();
+    for name in ["visits.csv", NAMED] {
+        fs::copy(world.home.path().join("data").join(name), first.join(name)).unwrap();
+    }
+    fs::remove_file(folder.join(format!("sources/{LABEL}.key-path"))).unwrap();
+    let copied = || first.metadata().unwrap().modified().unwrap();
+    let before = copied();
+
+    drop(world.keeper());
+    assert!(!shows_the_name(&folder));
+    assert_eq!(copied(), before);
+    assert_eq!(audited(&world, request, 20).verdict, Verdict::Passed);
+    assert_eq!(world.chain().latest::<Dataset>(&world.dataset).unwrap().version, 1);
+}
+
 #[test]
 fn the_readable_copies_of_an_earlier_program_are_encrypted_at_the_start() {
     let world = World::new(20);
@@ -95,7 +148,7 @@ fn the_readable_copies_of_an_earlier_program_are_encrypted_at_the_start() {
     world.keeper().turn().unwrap();
 
     // The two versions share this file.
-    let (folder, first) = (world.settings().folder, copy(&world, 1));
+    let (folder, first) = (world.settings().folder, copy(&world, "visits.csv"));
     fs::write(&first, table(1..=20)).unwrap();
     fs::remove_file(folder.join(format!("sources/{LABEL}.key-path"))).unwrap();
     let shared = readable(&folder, &planted());
@@ -120,12 +173,13 @@ fn a_copy_under_a_lost_key_is_kept_and_the_steward_can_register_the_source_anew(
     world.keeper().turn().unwrap();
 
     // The id of the key follows the mark.
-    let mut locked = fs::read(copy(&world, 1)).unwrap();
+    let list = copy(&world, NameList::FILE);
+    let mut locked = fs::read(&list).unwrap();
     locked[24] ^= 1;
-    fs::write(copy(&world, 1), &locked).unwrap();
+    fs::write(&list, &locked).unwrap();
     fs::write(world.home.path().join("data/visits.csv"), table(1..=21)).unwrap();
     assert_eq!(world.keeper().turn().unwrap().faulty.len(), 1);
-    assert_eq!(fs::read(copy(&world, 1)).unwrap(), locked);
+    assert_eq!(fs::read(&list).unwrap(), locked);
 
     accept(&world);
     assert_eq!(world.keeper().turn().unwrap().faulty, []);
