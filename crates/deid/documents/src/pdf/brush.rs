@@ -94,17 +94,18 @@ impl Brush {
         let pen = if is_stroke { self.stroke } else { self.fill };
         // A black marker hides text although it blends.
         let shows_through = self.blends && !pen.colour.is_some_and(Colour::is_dark);
-        let is_sheer = self.is_sheer(pen) || pen.is_pattern || shows_through;
-        let surface = if is_sheer { Surface::Sheer } else { Surface::Solid(pen.colour) };
+        let is_translucent = self.is_translucent(pen) || pen.is_pattern || shows_through;
+        let surface =
+            if is_translucent { Surface::Translucent } else { Surface::Solid(pen.colour) };
         (pen.alpha >= CLEAR).then_some(surface)
     }
 
     /// Whether an image without a mask hides what lies below it.
     pub(super) fn is_opaque(&self) -> bool {
-        !self.is_sheer(self.fill) && !self.blends
+        !self.is_translucent(self.fill) && !self.blends
     }
 
-    fn is_sheer(&self, pen: Pen) -> bool {
+    fn is_translucent(&self, pen: Pen) -> bool {
         pen.alpha < OPAQUE || self.has_soft_mask || self.is_in_sheer_group || self.is_clip_rough
     }
 

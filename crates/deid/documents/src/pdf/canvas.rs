@@ -41,7 +41,7 @@ pub(super) enum Surface {
     /// It hides what lies below. Its colour may be unknown.
     Solid(Option<Colour>),
     /// What lies below may show through.
-    Sheer,
+    Translucent,
     Image {
         is_opaque: bool,
     },
@@ -155,8 +155,8 @@ impl Canvas {
                 Surface::Solid(_) if reached < points.len() => {}
                 Surface::Solid(_) if is_above => is_covered = true,
                 Surface::Solid(colour) => (backdrop, is_in_picture) = (colour, false),
-                Surface::Sheer if is_above => {}
-                Surface::Sheer => {
+                Surface::Translucent if is_above => {}
+                Surface::Translucent => {
                     backdrop = backdrop.filter(|colour| !colour.blends_with(Colour::WHITE))
                 }
             }

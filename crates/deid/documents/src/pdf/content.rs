@@ -139,7 +139,7 @@ impl<'a> Interpreter<'a> {
                 (b"EMC", _) => _ = sections.pop(),
                 (b"sh", _) if !state.brush.is_off => {
                     let everywhere = Shape::rectangle([-1e6, -1e6, 1e6, 1e6], IDENTITY);
-                    self.canvas.paint(everywhere, Surface::Sheer, state.brush.clip)?;
+                    self.canvas.paint(everywhere, Surface::Translucent, state.brush.clip)?;
                 }
                 (b"Tf" | b"Tj" | b"TJ" | b"'" | b"\"", _) if self.is_overlay => {}
                 (b"q", _) if saved.len() == MAX_DEPTH => return Err(DocumentError::TOO_DEEP),

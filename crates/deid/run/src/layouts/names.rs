@@ -29,7 +29,8 @@ pub(crate) fn apply(
     let layouts = sources.layouts.clone();
     let files = &mut sources.files;
     let stated = |source: &Source| claim(layouts.given(source.input_name())?, source);
-    let given = settle(files.iter().map(|file| stated(file).filter(|_| is_table(file))).collect());
+    let given =
+        resolve_claims(files.iter().map(|file| stated(file).filter(|_| is_table(file))).collect());
     let earlier = earlier_pseudonyms(files, delivered);
 
     let mut claims = Vec::new();
@@ -57,7 +58,7 @@ pub(crate) fn apply(
     }
 
     // A table that has such a name already keeps it, unless it gets another.
-    let names = settle(claims);
+    let names = resolve_claims(claims);
     let staying = files.iter().zip(&names).filter(|(_, name)| name.is_none());
     let taken: BTreeSet<String> = staying.map(|(source, _)| source.name.to_lowercase()).collect();
     for (source, name) in files.iter_mut().zip(names) {
@@ -86,7 +87,8 @@ pub(crate) fn propose(tables: &[&Source]) -> BTreeMap<String, String> {
     let taken: BTreeSet<String> = stated.flatten().map(|name| name.to_lowercase()).collect();
 
     let claims = candidates(&files).into_iter().zip(&files);
-    let names = settle(claims.map(|(name, (_, is_renamed))| Some((name?, !is_renamed))).collect());
+    let names =
+        resolve_claims(claims.map(|(name, (_, is_renamed))| Some((name?, !is_renamed))).collect());
     let names = names
         .into_iter()
         .map(|proposal| proposal.filter(|name| !taken.contains(&name.to_lowercase())));
@@ -105,7 +107,7 @@ pub fn name_all_tables(dictionary: &Schema) -> Schema {
     let unnamed = Vec::from_iter(unnamed.filter(|table| !table.is_layout_only()));
     let names =
         candidates(&Vec::from_iter(unnamed.iter().map(|table| (table.file.as_str(), true))));
-    let is_unique = settle(names.iter().map(|name| Some((name.clone()?, false))).collect());
+    let is_unique = resolve_claims(names.iter().map(|name| Some((name.clone()?, false))).collect());
 
     for ((table, name), unique) in unnamed.into_iter().zip(names).zip(is_unique) {
         let name = name.unwrap_or_else(|| "table".into());
@@ -152,7 +154,7 @@ fn claim((statement, is_exact): (&Statement, bool), source: &Source) -> Option<C
 }
 
 /// Gives each name to its only claimant, or to the only one for whom it was given.
-fn settle(claims: Vec<Option<Claim>>) -> Vec<Option<String>> {
+fn resolve_claims(claims: Vec<Option<Claim>>) -> Vec<Option<String>> {
     let mut counts: BTreeMap<String, [usize; 2]> = BTreeMap::new();
     for (name, is_exact) in claims.iter().flatten() {
         counts.entry(name.to_lowercase()).or_default()[usize::from(*is_exact)] += 1;
@@ -194,7 +196,8 @@ fn candidates(files: &[(&str, bool)]) -> Vec<Option<String>> {
     };
 
     // The date of an export says nothing, unless it tells one table from another.
-    let short = settle(files.iter().map(|file| Some((name(file, false)?, false))).collect());
+    let short =
+        resolve_claims(files.iter().map(|file| Some((name(file, false)?, false))).collect());
     let names = files.iter().zip(short).map(|(file, short)| short.or_else(|| name(file, true)));
     names.map(|name| name.filter(|name| check(name).is_ok())).collect()
 }
@@ -228,7 +231,8 @@ mod tests {
 
     fn proposed(files: &str) -> String {
         let files = Vec::from_iter(files.split(' ').map(|file| (file, true)));
-        let names = settle(candidates(&files).into_iter().map(|it| Some((it?, false))).collect());
+        let names =
+            resolve_claims(candidates(&files).into_iter().map(|it| Some((it?, false))).collect());
         Vec::from_iter(names.into_iter().map(|name| name.unwrap_or("-".into()))).join(" ")
     }
 

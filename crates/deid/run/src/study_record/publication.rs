@@ -20,8 +20,8 @@ use crate::succession::is_named;
 pub(crate) struct Recording<'a> {
     file: &'a RecordFile,
     addition: RecordUpdate,
-    /// The differences from earlier releases that the steward has been told.
-    told: Vec<Message>,
+    /// The differences from earlier releases that have been reported to the steward.
+    reported: Vec<Message>,
 }
 
 impl Recording<'_> {
@@ -35,7 +35,7 @@ impl Recording<'_> {
 
         // A run that could not wait for its turn may have been overtaken.
         let mut more = differences::find(&before, &self.addition.choices);
-        more.retain(|difference| !self.told.contains(difference));
+        more.retain(|difference| !self.reported.contains(difference));
         warn(outcome, Warning::STUDY_DIFFERS, more);
         Ok(())
     }
@@ -85,13 +85,13 @@ impl StudyRecord {
             more.retain(|difference| !found.contains(difference));
             found.append(&mut more);
         }
-        let told = found.clone();
+        let reported = found.clone();
         found.extend(differences::of_zeros(&self.followed().misspelt));
         found.extend(differences::of_earlier_releases(&outcome.released.receipt));
         warn(outcome, Warning::STUDY_DIFFERS, found);
         warn(outcome, Warning::STUDY_RECORD, notices);
         warn(outcome, Warning::STUDY_FOLLOWED, notes);
-        Ok(file.map(|file| Recording { file, addition, told }))
+        Ok(file.map(|file| Recording { file, addition, reported }))
     }
 
     /// A trial leaves its addition in its own file, which replaces only that of another trial.

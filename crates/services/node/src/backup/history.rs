@@ -69,7 +69,7 @@ pub(super) fn once_complete(data: &Path, out: &Path, saved: &Saved) -> Option<Ve
 fn complete(entry: &mut Backup, saved: &Saved) {
     entry.finished_ms = Some(now_ms());
     entry.height = saved.height;
-    entry.has_recovery_key = saved.stand_ins.is_none();
+    entry.has_recovery_key = saved.fallback_keys.is_none();
 }
 
 pub(crate) fn read(data: &Path) -> Result<Vec<Backup>, Refusal> {
@@ -128,7 +128,7 @@ mod tests {
         let data = folder.path();
         let backup = || {
             assert!(!read(data)?[0].is_complete());
-            Ok(Saved { height: Some(7), stand_ins: None })
+            Ok(Saved { height: Some(7), fallback_keys: None })
         };
         record(data, out, backup).unwrap();
         for _ in 0..=KEPT {

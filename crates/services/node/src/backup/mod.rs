@@ -35,7 +35,7 @@ use std::{
 };
 
 use medveil_errors::{Message, phrase};
-pub use recovery_keys::StandIns;
+pub use recovery_keys::FallbackKeys;
 pub use restore::RestoreOptions;
 pub use save::Saved;
 pub(crate) use save::{remove_staged_snapshots, try_lock};

@@ -32,12 +32,12 @@ const HEADING: &str = "\
 
 pub(super) enum Recipients {
     RecoveryKeys(Vec<PublicKey>),
-    StandIns(StandIns),
+    FallbackKeys(FallbackKeys),
 }
 
 /// The keys that open a backup of a node without a recovery key.
 #[derive(Clone, Debug)]
-pub struct StandIns {
+pub struct FallbackKeys {
     /// The administrators' keys, as the node has last seen them on the ledger.
     pub administrators: Vec<PublicKey>,
     /// The spare key and its file, unless no place for it can be written.
@@ -48,15 +48,15 @@ impl Recipients {
     pub(super) fn keys(&self) -> Vec<PublicKey> {
         match self {
             Recipients::RecoveryKeys(keys) => keys.clone(),
-            Recipients::StandIns(StandIns { administrators, spare }) => {
+            Recipients::FallbackKeys(FallbackKeys { administrators, spare }) => {
                 administrators.iter().copied().chain(spare.as_ref().map(|(key, _)| *key)).collect()
             }
         }
     }
 
     pub(super) fn spare_file(&self) -> Option<PathBuf> {
-        let Recipients::StandIns(stand_ins) = self else { return None };
-        stand_ins.spare.as_ref().map(|(_, path)| path.clone())
+        let Recipients::FallbackKeys(fallback_keys) = self else { return None };
+        fallback_keys.spare.as_ref().map(|(_, path)| path.clone())
     }
 }
 
@@ -125,7 +125,7 @@ impl Folder {
         if spare.is_none() && !is_handed_over {
             return Err(Refusal::NoRecoveryKey { path: self.root().display().to_string() });
         }
-        Ok(Recipients::StandIns(StandIns { administrators, spare }))
+        Ok(Recipients::FallbackKeys(FallbackKeys { administrators, spare }))
     }
 
     fn places_file(&self) -> PathBuf {

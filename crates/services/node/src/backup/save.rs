@@ -20,7 +20,7 @@ use super::{
     fault, history, is_saved,
     manifest::Encrypted,
     outside_paths,
-    recovery_keys::{Recipients, StandIns},
+    recovery_keys::{FallbackKeys, Recipients},
     require_absent,
     tree::Tree,
 };
@@ -56,7 +56,7 @@ pub struct Saved {
     /// The height of the saved chain; `None` if no node runs.
     pub height: Option<u64>,
     /// The keys that open it, if the node has no recovery key.
-    pub stand_ins: Option<StandIns>,
+    pub fallback_keys: Option<FallbackKeys>,
 }
 
 impl Folder {
@@ -96,11 +96,11 @@ impl Folder {
         let mut content = Writer::create(work.path(), out, &envelope, &key)?;
         self.save_files(&settings, &mut content)?;
         let height = self.save_chain(&mut content)?;
-        let stand_ins = match recipients {
+        let fallback_keys = match recipients {
             Recipients::RecoveryKeys(_) => None,
-            Recipients::StandIns(stand_ins) => Some(stand_ins),
+            Recipients::FallbackKeys(fallback_keys) => Some(fallback_keys),
         };
-        let saved = Saved { height, stand_ins };
+        let saved = Saved { height, fallback_keys };
         if let Some(history) = history::once_complete(&self.data(), out, &saved) {
             let entry = Entry::private(Part::Node, &format!("data/{}", history::FILE));
             content.put(&entry, &mut history.as_slice())?;

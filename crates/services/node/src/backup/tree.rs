@@ -17,8 +17,8 @@ use super::{
 };
 use crate::Refusal;
 
-/// The endings of files that belong to a moment or a disk. A database is read with its log.
-const PASSING: [&str; 6] =
+/// Temporary files and those of the file system. A database is read together with its log.
+const TRANSIENT_ENDINGS: [&str; 6] =
     [".sqlite-wal", ".sqlite-shm", ".sqlite-journal", ".partial", "lost+found", LOCK];
 
 pub(super) struct Tree<'a> {
@@ -79,7 +79,7 @@ impl Tree<'_> {
     fn is_wanted(&self, found: &DirEntry) -> bool {
         let name = found.file_name().to_string_lossy();
         !self.except.iter().any(|path| path == found.path())
-            && !PASSING.iter().any(|ending| name.ends_with(ending))
+            && !TRANSIENT_ENDINGS.iter().any(|ending| name.ends_with(ending))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use medveil_node::backup::{RestoreOptions, Saved, StandIns};
+use medveil_node::backup::{FallbackKeys, RestoreOptions, Saved};
 use medveil_node::{Folder, clock};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
@@ -62,9 +62,9 @@ pub struct RecoveryKeyArgs {
 pub(super) fn backup(args: &BackupArgs, console: &Console) -> Result<(), Failure> {
     let folder = Folder::new(&args.dir);
     let saved = folder.backup(&args.out);
-    let Saved { height, stand_ins } = saved.map_err(|refusal| refused(&refusal, console))?;
-    match &stand_ins {
-        Some(stand_ins) => explain_stand_ins(stand_ins, &args.dir, console),
+    let Saved { height, fallback_keys } = saved.map_err(|refusal| refused(&refusal, console))?;
+    match &fallback_keys {
+        Some(fallback_keys) => explain_fallback_keys(fallback_keys, &args.dir, console),
         None => {
             let keys =
                 folder.backup_keys_on_host().map_err(|refusal| refused(&refusal, console))?;
@@ -72,7 +72,7 @@ pub(super) fn backup(args: &BackupArgs, console: &Console) -> Result<(), Failure
         }
     }
     if args.json {
-        let has_key = stand_ins.is_none();
+        let has_key = fallback_keys.is_none();
         let summary = json!({ "out": args.out, "height": height, "has_recovery_key": has_key });
         return console.json(&summary);
     }
@@ -132,12 +132,12 @@ fn ask_to_move(key: &Path, console: &Console) {
 }
 
 /// Says which keys open a backup of a node without a recovery key, and how to make one.
-fn explain_stand_ins(stand_ins: &StandIns, dir: &Path, console: &Console) {
+fn explain_fallback_keys(fallback_keys: &FallbackKeys, dir: &Path, console: &Console) {
     let mut keys = Vec::new();
-    if !stand_ins.administrators.is_empty() {
+    if !fallback_keys.administrators.is_empty() {
         keys.push(console.text("an administrator's key file", "管理员的密钥文件").to_owned());
     }
-    keys.extend(stand_ins.spare.as_ref().map(|(_, path)| path.display().to_string()));
+    keys.extend(fallback_keys.spare.as_ref().map(|(_, path)| path.display().to_string()));
     let command = format!("medveil node recovery-key --dir {} --out recovery.key", dir.display());
     console.warn(console.say(
         format!(
