@@ -113,7 +113,9 @@ pub use joins::Join;
 pub use journal::{Journal, Lookups};
 pub use layout::{CellRange, Header, Inclusion, StatedLayout};
 pub use losses::AcceptedLoss;
-pub use model::{Column, DatePrecision, Schema, SchemaError, Table, ValueType, table_name};
+pub use model::{
+    Column, DatePrecision, Schema, SchemaError, Table, ValueType, split_extension, table_name,
+};
 pub use period::Period;
 pub use profile::{Cells, FirstProfile, Profile};
 pub use record_pages::{Page, PageStore};

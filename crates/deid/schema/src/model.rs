@@ -606,6 +606,12 @@ pub fn table_name(file: &str) -> &str {
     name.rsplit_once('.').map_or(name, |(stem, _)| stem)
 }
 
+/// The path of a table and its whole extension: `2024/visits` and `.csv.gz`.
+pub fn split_extension(file: &str) -> (&str, &str) {
+    let folder = file.rfind('/').map_or(0, |slash| slash + 1);
+    file.split_at(folder + table_name(file).len())
+}
+
 /// The line of a setting that is a map, unless that is empty.
 fn inline_setting<T: Serialize + Default + PartialEq>(name: &str, map: &T) -> String {
     if *map == T::default() {

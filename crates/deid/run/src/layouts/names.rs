@@ -8,10 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::plan::Plan;
 use medveil_errors::{Message, message};
 use medveil_platform::paths;
-use medveil_schema::{Schema, table_name, without_pseudonym};
+use medveil_schema::{Schema, split_extension, table_name, without_pseudonym};
 
 use super::Statement;
-use super::series::{NameParts, split_extension, years};
+use super::series::{NameParts, years};
 use crate::file_names::{could_identify, is_in_plan, is_number, telling_words};
 use crate::source::{Source, SourceError, Sources};
 use crate::source_dictionary::variables::reads_file_name;

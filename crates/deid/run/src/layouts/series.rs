@@ -3,7 +3,7 @@
 //! `LABS_2024-01-31.csv` and `labs_000412.csv` hold the same table. `form1` and `form2` do not, and
 //! neither do `north/labs` and `south/labs`.
 
-use medveil_schema::table_name;
+use medveil_schema::split_extension;
 
 use crate::file_names::{MONTHS, is_listed, is_number, is_year, tokens};
 
@@ -76,12 +76,6 @@ pub(super) fn series(file: &str) -> String {
 pub(super) fn sheet_series(file: &str) -> String {
     let (book, sheet) = file.rsplit_once('/').unwrap_or(("", file));
     format!("{}//{sheet}", series(&format!("{book}.xlsx")))
-}
-
-/// `2024/visits` and `.csv.gz`.
-pub(super) fn split_extension(file: &str) -> (&str, &str) {
-    let folder = file.rfind('/').map_or(0, |slash| slash + 1);
-    file.split_at(folder + table_name(file).len())
 }
 
 /// The years in all parts of a path without an extension.

@@ -5,9 +5,9 @@
 use std::path::PathBuf;
 
 use medveil_errors::{Message, message};
-use medveil_schema::{Schema, StatedLayout, Table, table_name};
+use medveil_schema::{Schema, StatedLayout, Table, split_extension, table_name};
 
-use super::series::{series, sheet_series, split_extension};
+use super::series::{series, sheet_series};
 use super::{Layouts, names, reading};
 use crate::formats::documents::has_hidden_text;
 use crate::formats::sheets;

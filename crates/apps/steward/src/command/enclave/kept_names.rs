@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::receipt::Receipt;
 use medveil_enclave::Table;
-use medveil_schema::{self as schema, PSEUDONYM_LETTERS, Schema, table_name};
+use medveil_schema::{self as schema, PSEUDONYM_LETTERS, Schema, split_extension};
 
 /// The study's name for each table that has come under another, by its file in the release.
 pub(super) fn find(
@@ -49,5 +49,5 @@ fn has_pseudonym(file: &str) -> bool {
 
 /// A path without its extension.
 pub(super) fn stem(file: &str) -> &str {
-    &file[..file.rfind('/').map_or(0, |slash| slash + 1) + table_name(file).len()]
+    split_extension(file).0
 }
