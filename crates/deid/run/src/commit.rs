@@ -94,13 +94,16 @@ impl Move {
     /// Undoes as much as has been applied. It can be repeated, should it be killed as well.
     fn undo(&self) -> io::Result<()> {
         let [waiting, destination] = [&self.waiting, &self.destination].map(Path::new);
+
+        // Takes the new file back, unless somebody has changed it since.
         if let Kind::File(version) = &self.kind
             && !waiting.exists()
             && Version::of(destination).is_ok_and(|found| found == *version)
         {
             sharing::rename(destination, waiting)?;
         }
-        // It may be a relative link, which leads nowhere from the private folder.
+
+        // Returns the old one. It may be a relative link, which dangles in the private folder.
         let old = self.in_home(OLD);
         if old.symlink_metadata().is_ok() && !destination.exists() {
             sharing::rename(&old, destination)?;
@@ -174,19 +177,19 @@ pub(crate) fn sync_folder(folder: &Path) {
 /// Replaces a file as a whole, and waits until it is on the disk.
 pub(crate) fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let new = path.with_extension("new");
-    let replace = || {
-        let mut file = File::create(&new)?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        sharing::rename(&new, path)
-    };
-    if let Err(error) = replace() {
+    if let Err(error) = write_new(&new, bytes).and_then(|()| sharing::rename(&new, path)) {
         let _ = fs::remove_file(&new);
         return Err(error);
     }
     // The folder itself may be new.
     path.ancestors().skip(1).take(2).for_each(sync_folder);
     Ok(())
+}
+
+fn write_new(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let mut file = File::create(path)?;
+    file.write_all(bytes)?;
+    file.sync_all()
 }
 
 fn write_journal(moves: &[Move], last: &Move) -> Result<(), StageError> {
@@ -212,17 +215,18 @@ fn apply_all(moves: &[Move]) -> Result<(), StageError> {
 
 /// `None` if the commit has not begun, or has been settled.
 fn open_journal(home: &Path) -> io::Result<Option<(PathBuf, File)>> {
-    let open = || -> io::Result<(PathBuf, File)> {
-        let path: OsString = serde_json::from_slice(&fs::read(home.join(POINTER))?)?;
-        // NFS grants an exclusive lock only on a file that is open for writing.
-        let file = File::options().read(true).write(true).open(&path)?;
-        check_owner(home, &file)?;
-        Ok((path.into(), file))
-    };
-    match open() {
+    match follow_pointer(home) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         opened => opened.map(Some),
     }
+}
+
+fn follow_pointer(home: &Path) -> io::Result<(PathBuf, File)> {
+    let path: OsString = serde_json::from_slice(&fs::read(home.join(POINTER))?)?;
+    // NFS grants an exclusive lock only on a file that is open for writing.
+    let file = File::options().read(true).write(true).open(&path)?;
+    check_owner(home, &file)?;
+    Ok((path.into(), file))
 }
 
 /// A journal moves files, so one that another user has left in a shared folder is not followed.

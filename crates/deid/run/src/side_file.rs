@@ -56,35 +56,37 @@ impl SideFile {
     }
 
     fn new(path: &Path, replaces: bool) -> Result<SideFile, StageError> {
-        let begin = || {
-            // A link is replaced, and not the file that it leads to.
-            let whole = std::path::absolute(path)?;
-            let (folder, name) =
-                whole.parent().zip(whole.file_name()).ok_or(io::ErrorKind::IsADirectory)?;
-            let folder = resolved(folder)?;
-            let destination = folder.join(name);
+        SideFile::begin(path, replaces)
+            .map_err(|error| StageError::Write { path: path.display().to_string(), error })
+    }
 
-            // This undoes what a killed run has left at the destination.
-            let home = PrivateFolder::new_in(&folder)?;
-            if destination.exists() && !replaces {
-                return Err(io_error(message!(
-                    "output.exists",
-                    "exists; choose another name, or use --overwrite",
-                    "已存在；请另选名称，或加 --overwrite"
-                )));
-            }
-            // Neither a folder nor a device is replaced.
-            if destination.exists() && !destination.is_file() {
-                return Err(io_error(message!(
-                    "output.exists",
-                    "is not a regular file; choose another name",
-                    "不是普通文件；请另选名称"
-                )));
-            }
-            sharing::check_unused(&destination)?;
-            Ok(SideFile { home, destination, replaces, content: Pending::Written })
-        };
-        begin().map_err(|error| StageError::Write { path: path.display().to_string(), error })
+    fn begin(path: &Path, replaces: bool) -> io::Result<SideFile> {
+        // A link is replaced, and not the file that it leads to.
+        let whole = std::path::absolute(path)?;
+        let (folder, name) =
+            whole.parent().zip(whole.file_name()).ok_or(io::ErrorKind::IsADirectory)?;
+        let folder = resolved(folder)?;
+        let destination = folder.join(name);
+
+        // This undoes what a killed run has left at the destination.
+        let home = PrivateFolder::new_in(&folder)?;
+        if destination.exists() && !replaces {
+            return Err(io_error(message!(
+                "output.exists",
+                "exists; choose another name, or use --overwrite",
+                "已存在；请另选名称，或加 --overwrite"
+            )));
+        }
+        // Neither a folder nor a device is replaced.
+        if destination.exists() && !destination.is_file() {
+            return Err(io_error(message!(
+                "output.exists",
+                "is not a regular file; choose another name",
+                "不是普通文件；请另选名称"
+            )));
+        }
+        sharing::check_unused(&destination)?;
+        Ok(SideFile { home, destination, replaces, content: Pending::Written })
     }
 
     /// Gives it its content, and takes the room for that on the disk.

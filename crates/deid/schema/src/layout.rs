@@ -110,8 +110,8 @@ impl StatedLayout {
     /// This layout with one setting as a person has typed it.
     pub fn with(&self, setting: &str, value: &str) -> Result<StatedLayout, Message> {
         let Some((_, examples)) = Self::SETTINGS.iter().find(|(name, _)| *name == setting) else {
-            let (setting, all) =
-                (setting.escape_debug().to_string(), Self::SETTINGS.map(|setting| setting.0));
+            let setting = setting.escape_debug().to_string();
+            let all = Self::SETTINGS.map(|(name, _)| name);
             return Err(message!(
                 "schema.layout",
                 "unknown setting `{setting}`; the settings are name, {}",
@@ -165,12 +165,16 @@ impl Table {
     /// Whether the entry only says how to read or name its file, and so describes no table yet.
     pub fn is_layout_only(&self) -> bool {
         let is_stated = self.name.is_some() || !self.layout.is_empty();
-        is_stated && self.columns.is_empty() && {
-            let file = self.file.clone();
-            let name = self.name.clone();
-            let layout = self.layout.clone();
-            *self == Table { file, name, layout, ..Table::default() }
+        if !is_stated || !self.columns.is_empty() {
+            return false;
         }
+        let bare = Table {
+            file: self.file.clone(),
+            name: self.name.clone(),
+            layout: self.layout.clone(),
+            ..Table::default()
+        };
+        *self == bare
     }
 }
 

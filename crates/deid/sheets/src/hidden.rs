@@ -87,40 +87,45 @@ pub(crate) fn of_open_document(file: Content) -> Result<Vec<HiddenLines>, SheetE
 
 /// The hidden lines of each sheet of a workbook in the format of Excel before 2007.
 pub(crate) fn of_old_excel(file: Content) -> Result<Vec<HiddenLines>, SheetError> {
-    let read = || {
-        let mut container = cfb::CompoundFile::open(BufReader::new(file))?;
-        let name = if container.is_stream("Workbook") { "Workbook" } else { "Book" };
-        let mut stream = BufReader::new(container.open_stream(name)?);
+    read_old_excel(file).map_err(|_| damaged())
+}
 
-        // The first part of the stream lists where the part of each sheet begins.
-        let mut starts = Vec::new();
-        each_record(&mut stream, |kind, data| {
-            if let (SHEET, Some(start)) = (kind, data.first_chunk()) {
-                starts.push(u32::from_le_bytes(*start));
-            }
-        })?;
-        starts.into_iter().map(|start| of_old_sheet(&mut stream, start)).collect::<io::Result<_>>()
-    };
-    read().map_err(|_| damaged())
+fn read_old_excel(file: Content) -> io::Result<Vec<HiddenLines>> {
+    let mut container = cfb::CompoundFile::open(BufReader::new(file))?;
+    let name = if container.is_stream("Workbook") { "Workbook" } else { "Book" };
+    let mut stream = BufReader::new(container.open_stream(name)?);
+
+    // The first part of the stream lists where the part of each sheet begins.
+    let mut starts = Vec::new();
+    each_record(&mut stream, |kind, data| {
+        if let (SHEET, Some(start)) = (kind, data.first_chunk()) {
+            starts.push(u32::from_le_bytes(*start));
+        }
+    })?;
+    starts.into_iter().map(|start| of_old_sheet(&mut stream, start)).collect()
 }
 
 fn of_old_sheet(stream: &mut (impl BufRead + Seek), start: u32) -> io::Result<HiddenLines> {
     let mut hidden = HiddenLines::default();
     stream.seek(SeekFrom::Start(start.into()))?;
     each_record(stream, |kind, data| {
-        let word = |at: usize| {
-            let bytes = data.get(at..).and_then(<[u8]>::first_chunk);
-            bytes.map_or(0, |bytes| u32::from(u16::from_le_bytes(*bytes)))
-        };
         match kind {
-            ROW if word(12) & ROW_IS_HIDDEN != 0 => hidden.hide_row(word(0)),
-            COLUMNS if word(8) & COLUMN_IS_HIDDEN != 0 || word(4) == 0 => {
-                add(&mut hidden.columns, word(0)..word(2) + 1);
+            // A row has its number at 0, and its flags at 12.
+            ROW if u16_at(data, 12) & ROW_IS_HIDDEN != 0 => hidden.hide_row(u16_at(data, 0)),
+            // Columns have their first and last number at 0 and 2, width at 4, and flags at 8.
+            COLUMNS if u16_at(data, 8) & COLUMN_IS_HIDDEN != 0 || u16_at(data, 4) == 0 => {
+                add(&mut hidden.columns, u16_at(data, 0)..u16_at(data, 2) + 1);
             }
             _ => {}
         }
     })?;
     Ok(hidden)
+}
+
+/// A field of two bytes, or 0 beyond the end of its record.
+fn u16_at(record: &[u8], offset: usize) -> u32 {
+    let bytes = record.get(offset..).and_then(<[u8]>::first_chunk);
+    bytes.map_or(0, |bytes| u32::from(u16::from_le_bytes(*bytes)))
 }
 
 /// Passes on the records of one part of the stream. A chart is a part within that of its sheet.

@@ -124,19 +124,22 @@ impl Tables {
     }
 }
 
+/// The median first row of some columns, since a title makes a few of them begin earlier.
+fn header_row(group: &[ColumnCells]) -> u32 {
+    let mut firsts = Vec::from_iter(group.iter().map(|cells| cells.first));
+    firsts.sort_unstable();
+    firsts[firsts.len() / 2]
+}
+
+/// The last row of the fullest column, since a signature makes a few others end later.
+fn last_row(group: &[ColumnCells]) -> u32 {
+    let fullest = group.iter().max_by_key(|cells| (cells.count, Reverse(cells.last)));
+    fullest.map_or(0, |cells| cells.last)
+}
+
 /// Whether the columns on the `right` hold more of the records on the `left`: their headers are in
 /// the same row, are new, and their cells go as far down.
 fn continues(left: &[ColumnCells], right: &[ColumnCells]) -> bool {
-    // A title begins a few columns earlier, and a signature ends a few later.
-    let header_row = |group: &[ColumnCells]| {
-        let mut firsts = Vec::from_iter(group.iter().map(|cells| cells.first));
-        firsts.sort_unstable();
-        firsts[firsts.len() / 2]
-    };
-    let last_row = |group: &[ColumnCells]| {
-        let fullest = group.iter().max_by_key(|cells| (cells.count, Reverse(cells.last)));
-        fullest.map_or(0, |cells| cells.last)
-    };
     let top = header_row(left);
     let bottom = last_row(left);
     let records = bottom.saturating_sub(top);

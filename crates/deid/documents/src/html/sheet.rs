@@ -28,6 +28,13 @@ struct Rule {
     declarations: String,
 }
 
+impl Element {
+    /// Whether it has all marks of one step of a selector.
+    fn matches(&self, step: &[String]) -> bool {
+        step.iter().all(|mark| mark == "*" || self.marks.contains(mark))
+    }
+}
+
 impl StyleSheet {
     pub(super) fn add(&mut self, sheet: &str) {
         let sheet = without_comments(sheet);
@@ -55,14 +62,11 @@ impl StyleSheet {
         element: &Element,
         ancestors: impl Iterator<Item = &'a Element> + Clone,
     ) -> Vec<&str> {
-        let has = |element: &Element, step: &[String]| {
-            step.iter().all(|m| m == "*" || element.marks.contains(m))
-        };
         let applies = |rule: &&Rule| {
             let Some((last, outer)) = rule.steps.split_last() else { return false };
             let mut ancestors = ancestors.clone();
-            has(element, last)
-                && outer.iter().all(|step| ancestors.any(|ancestor| has(ancestor, step)))
+            element.matches(last)
+                && outer.iter().all(|step| ancestors.any(|ancestor| ancestor.matches(step)))
         };
         let marks = element.marks.iter().map(String::as_str).chain(["*"]);
         let candidates = marks.filter_map(|mark| self.rules.get(mark)).flatten();

@@ -78,11 +78,10 @@ impl Canvas {
         if self.patches.len() == MAX_PATCHES {
             return Err(DocumentError::TooMany(MAX_PATCHES, "painted areas on a page"));
         }
-        self.patches.extend((width.min(height) >= MIN_PATCH).then_some(Patch {
-            shape,
-            bounds,
-            surface,
-        }));
+        // A rule or an underline covers no text.
+        if width.min(height) >= MIN_PATCH {
+            self.patches.push(Patch { shape, bounds, surface });
+        }
         Ok(())
     }
 

@@ -53,8 +53,13 @@ pub(crate) fn add(
         if !is_wanted {
             skips_table |= wanted.is_none() && !sheet.hidden;
             let is_unanswered = wanted.is_none() && layout.sheet.is_none();
-            hidden.extend(is_unanswered.then(|| sheet.name.clone()));
-            skipped.push(if sheet.hidden { Part::HiddenSheet } else { Part::Sheet }(sheet.name));
+            if is_unanswered {
+                hidden.push(sheet.name.clone());
+            }
+            skipped.push(match sheet.hidden {
+                true => Part::HiddenSheet(sheet.name),
+                false => Part::Sheet(sheet.name),
+            });
             continue;
         }
 
@@ -154,6 +159,7 @@ fn fill(source: &mut Source, mut table: SpooledTable, is_as_seen: bool) -> io::R
         }
     }
 
+    // Columns have moved to the left by the blank ones that were cut out.
     let position = |column: usize| column - blank.partition_point(|other| *other < column);
     source.typed_columns = table.typed.into_iter().map(position).collect();
     (source.hidden.positions, source.hidden.columns) =

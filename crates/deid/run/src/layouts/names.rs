@@ -155,6 +155,7 @@ fn claim((statement, is_exact): (&Statement, bool), source: &Source) -> Option<C
 
 /// Gives each name to its only claimant, or to the only one for whom it was given.
 fn resolve_claims(claims: Vec<Option<Claim>>) -> Vec<Option<String>> {
+    // The numbers of inherited and of exact claims, in lower case, as some file systems compare.
     let mut counts: BTreeMap<String, [usize; 2]> = BTreeMap::new();
     for (name, is_exact) in claims.iter().flatten() {
         counts.entry(name.to_lowercase()).or_default()[usize::from(*is_exact)] += 1;
@@ -169,37 +170,39 @@ fn resolve_claims(claims: Vec<Option<Claim>>) -> Vec<Option<String>> {
 /// The pseudonyms under which a study has delivered tables, by their generic words. Only those
 /// count whose words stand for one table then and now.
 fn earlier_pseudonyms(files: &[Source], delivered: &BTreeSet<String>) -> BTreeMap<String, String> {
-    let only = |names: Vec<&str>| {
-        let mut by_words: BTreeMap<String, Option<String>> = BTreeMap::new();
-        for name in names.into_iter().filter(|name| without_pseudonym(name) != *name) {
-            let entry = by_words.entry(without_pseudonym(name).to_owned());
-            entry.and_modify(|only| *only = None).or_insert_with(|| Some(name.to_owned()));
-        }
-        by_words
-    };
-    let now = only(files.iter().map(|source| table_name(&source.name)).collect());
-    let then = only(delivered.iter().map(String::as_str).collect()).into_iter();
+    let now = by_generic_words(files.iter().map(|source| table_name(&source.name)));
+    let then = by_generic_words(delivered.iter().map(String::as_str)).into_iter();
     let single = then.filter(|(words, _)| now.get(words).is_some_and(Option::is_some));
     single.filter_map(|(words, name)| Some((words, name?))).collect()
 }
 
+/// The names that have a pseudonym, by their other words. Words that several share give `None`.
+fn by_generic_words<'a>(names: impl Iterator<Item = &'a str>) -> BTreeMap<String, Option<String>> {
+    let mut by_words: BTreeMap<String, Option<String>> = BTreeMap::new();
+    for name in names.filter(|name| without_pseudonym(name) != *name) {
+        let entry = by_words.entry(without_pseudonym(name).to_owned());
+        entry.and_modify(|only| *only = None).or_insert_with(|| Some(name.to_owned()));
+    }
+    by_words
+}
+
 /// A name for each file, with a flag that says whether its own name may identify.
 fn candidates(files: &[(&str, bool)]) -> Vec<Option<String>> {
-    let name = |(file, may_identify): &(&str, bool), with_years| {
-        let stem = split_extension(file).0;
-        if !may_identify {
-            return Some(stem.to_owned());
-        }
-        let parts: Option<Vec<_>> =
-            stem.split('/').map(|part| safe_part(part, with_years)).collect();
-        Some(parts?.join("/"))
-    };
-
     // The date of an export says nothing, unless it tells one table from another.
     let short =
-        resolve_claims(files.iter().map(|file| Some((name(file, false)?, false))).collect());
-    let names = files.iter().zip(short).map(|(file, short)| short.or_else(|| name(file, true)));
+        resolve_claims(files.iter().map(|file| Some((candidate(*file, false)?, false))).collect());
+    let names =
+        files.iter().zip(short).map(|(file, short)| short.or_else(|| candidate(*file, true)));
     names.map(|name| name.filter(|name| check(name).is_ok())).collect()
+}
+
+fn candidate((file, may_identify): (&str, bool), with_years: bool) -> Option<String> {
+    let stem = split_extension(file).0;
+    if !may_identify {
+        return Some(stem.to_owned());
+    }
+    let parts: Option<Vec<_>> = stem.split('/').map(|part| safe_part(part, with_years)).collect();
+    Some(parts?.join("/"))
 }
 
 /// What may leave of one part of a path: harmless words, and a year. A month or quarter would tell
@@ -211,7 +214,10 @@ fn safe_part(part: &str, with_years: bool) -> Option<String> {
     let NameParts { subject, years, is_dated, .. } = NameParts::new(part);
     let mut name = String::new();
     for word in telling_words(&subject) {
-        name.extend((!name.is_empty() && !is_number(word)).then_some('_'));
+        // A counter stays joined to its word, as in `form1`.
+        if !name.is_empty() && !is_number(word) {
+            name.push('_');
+        }
         name.push_str(word);
     }
     if name.is_empty() || could_identify(&name, false) || part.contains(['=', '@']) {

@@ -10,6 +10,8 @@ pub(crate) mod gaps;
 pub(crate) mod names;
 pub(crate) mod search;
 
+use std::collections::BTreeMap;
+
 use medveil_deid_core::job::Job;
 use medveil_errors::{Coded, Language, Message, message, phrase};
 use medveil_platform::paths;
@@ -157,7 +159,7 @@ pub fn accept_losses(
     let sources = crate::prepare::for_run(request, job)?;
     let images = sources.files.iter().flat_map(|source| source.images());
     let found;
-    let mut sizes: std::collections::BTreeMap<&str, u64> = (sources.files.iter())
+    let mut sizes: BTreeMap<&str, u64> = (sources.files.iter())
         .filter(|source| source.images().is_empty())
         .map(|source| (source.input_name(), source.size))
         .chain(images.map(|image| (image.name.as_str(), image.size)))
@@ -171,21 +173,27 @@ pub fn accept_losses(
         sizes.extend(found.iter().map(|loss| (loss.file.as_str(), loss.bytes)));
     }
 
-    let accept = |given: &String| {
-        let path = paths::with_slashes(given.as_ref());
-        let inner = path.match_indices('/').map(|(at, _)| &path[at + 1..]);
-        let found = [&path[..]].into_iter().chain(inner).find_map(|name| sizes.get_key_value(name));
-        let unknown = || {
-            message!(
-                "io.not_found",
-                "the input has no such file; name it as the error did",
-                "输入中没有此文件；请按错误信息中的名称填写"
-            )
-        };
-        let accepted = found.ok_or_else(unknown).and_then(|(file, bytes)| entry(file, *bytes, by));
-        accepted.map_err(|reason| DatasetError::Unusable { file: given.clone(), reason })
-    };
-    files.iter().map(accept).collect()
+    let mut entries = Vec::new();
+    for given in files {
+        let accepted = find_file(&sizes, given).and_then(|(file, bytes)| entry(file, bytes, by));
+        let unusable = |reason| DatasetError::Unusable { file: given.clone(), reason };
+        entries.push(accepted.map_err(unusable)?);
+    }
+    Ok(entries)
+}
+
+/// The name and size of the file that a person means. A path may have more folders in front.
+fn find_file<'a>(sizes: &BTreeMap<&'a str, u64>, given: &str) -> Result<(&'a str, u64), Message> {
+    let path = paths::with_slashes(given.as_ref());
+    let inner = path.match_indices('/').map(|(at, _)| &path[at + 1..]);
+    let found = [&path[..]].into_iter().chain(inner).find_map(|name| sizes.get_key_value(name));
+    found.map(|(file, bytes)| (*file, *bytes)).ok_or_else(|| {
+        message!(
+            "io.not_found",
+            "the input has no such file; name it as the error did",
+            "输入中没有此文件；请按错误信息中的名称填写"
+        )
+    })
 }
 
 fn with_line(text: &Message, line: &Message) -> Message {
