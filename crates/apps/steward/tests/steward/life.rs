@@ -157,6 +157,21 @@ fn a_draft_of_a_scan_parses_and_runs() {
 }
 
 #[test]
+fn a_drafted_plan_shuffles_the_records() {
+    let home = Home::new();
+    let values = Vec::from_iter((110..170).map(|whole| format!("{whole}.5")));
+    let rows = values.iter().enumerate().map(|(row, it)| format!("P{:06},{it}\n", row * 7 % 60));
+    home.write("labs.csv", format!("patient_id,glucose\n{}", String::from_iter(rows)));
+    home.ok(&["scan", "labs.csv", "--write-plan", "draft.toml"]);
+    home.ok(&["deid", "labs.csv", "--plan", "draft.toml", "--key", "k.key", "--out", "out"]);
+
+    let mut released = home.column("out/labs.csv", "glucose");
+    assert_ne!(released, values);
+    released.sort();
+    assert_eq!(released, values);
+}
+
+#[test]
 fn a_draft_of_one_table_lists_its_quasi_identifiers_and_runs() {
     let home = Home::with_hospital();
     home.ok(&["scan", "raw/visits.csv", "--write-plan", "draft.toml"]);

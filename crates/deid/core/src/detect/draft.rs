@@ -39,7 +39,8 @@ pub fn draft_plan(
          # 由扫描结果生成的草稿；识别为启发式方法，使用前请逐条核对。\n\
          # These rules confirm no column: use `medveil review`. 这些规则不构成对列的确认。\n\n\
          [plan]\nname = \"{DRAFTED_PLAN}\"\nversion = 1\nrelease-model = \"{model}\"\n\
-         # What no rule names is not released. 未列出的列不予发布。\nunmatched = \"drop\"\n"
+         # What no rule names is not released. 未列出的列不予发布。\nunmatched = \"drop\"\n\
+         # A record's position can reveal its date. 记录的位置可能泄露日期。\norder = \"random\"\n"
     );
     let mut written = Vec::new();
     let mut quasi = Vec::new();
