@@ -173,6 +173,7 @@ pub(crate) fn run(
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
     }
+    note_withheld_files(dataset, &released, &mut result.private);
     let drops = purpose.plan.rules.iter().any(|rule| rule.action.drops_records());
     let counted =
         || dataset.files.iter().filter(|file| file.layout.format().facts().counts_for_suppression);
@@ -366,6 +367,19 @@ fn note_images(images: &Records, origins: &[u64], private: &mut Private) {
     }
     tracing::warn!(images = dropped.len(), "images are withheld; `deid` on the source names them");
     private.dropped.insert(images.name.clone(), dropped);
+}
+
+/// Notes all records of a file as dropped if it has stayed behind with its patient.
+fn note_withheld_files(dataset: &Dataset, released: &Released, private: &mut Private) {
+    let written: BTreeSet<&str> =
+        released.receipt.files.iter().map(|file| file.path.as_str()).collect();
+    for file in dataset.files.iter().filter(|file| !file.layout.format().is_folder()) {
+        if !written.contains(file.name.as_str())
+            && let Some(given) = private.given.get(&file.name)
+        {
+            private.dropped.insert(file.name.clone(), (0..given.len()).collect());
+        }
+    }
 }
 
 /// The number of patients with a record that remains after the plan.

@@ -22,10 +22,8 @@ pub(crate) fn withhold_files(
     sources: &mut Sources,
     job: &Job<'_>,
 ) -> Result<Option<Warning>, DatasetError> {
-    // A node's auditor expects each registered file, so there a dropped one leaves empty.
     let refusers = request.study.refusers();
-    let drops = refusers.has_dropped() && !request.is_registered();
-    if refusers.exclusion().is_none() && !drops {
+    if refusers.exclusion().is_none() && !refusers.has_dropped() {
         return Ok(None);
     }
     let job = &Job { progress: &|_| (), ..*job };

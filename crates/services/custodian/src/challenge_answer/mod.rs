@@ -466,6 +466,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let private = self.read_private(release, posted.version)?;
         let mut output = Vec::with_capacity(private.given.len());
         for name in private.given.keys() {
+            // The file of a patient whom a rule drops is not in the release.
+            if private.kept(name).next().is_none() && !folder.join(name).exists() {
+                continue;
+            }
             let schema = source.schema.iter().find(|file| file.path == *name);
             let layout = schema.and_then(|file| file.layout());
             let layout = layout

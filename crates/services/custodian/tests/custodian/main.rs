@@ -24,6 +24,7 @@ mod credentials;
 mod databases;
 mod dictionaries;
 mod disclosure;
+mod dropped_patients;
 mod exports;
 mod fhir_server;
 mod figures;
