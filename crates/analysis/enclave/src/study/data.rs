@@ -6,7 +6,7 @@ use std::num::NonZeroU16;
 
 use medveil_deid_core::refusers::patient_key;
 use medveil_dummy::{PatientFinder, Profile};
-use medveil_persons::register::{PatientKey, Register};
+use medveil_persons::register::{Patient, PatientKey, Register};
 use medveil_words::Language;
 use sha2::{Digest, Sha256};
 
@@ -36,6 +36,9 @@ pub(super) struct RosterEntry {
     pseudonym: String,
     /// It is empty in a roster of version 1.
     pub(super) number: String,
+    /// These let the steward recognise whom a withdrawal has found. Unknown facts are empty.
+    pub(super) name: String,
+    pub(super) birth: String,
 }
 
 pub(super) struct DummyTables(pub(super) Files);
@@ -51,10 +54,11 @@ impl Study {
             }
             let is_new = state.tables != tables || epsilon.get() > state.epsilon;
             state.tables = tables;
-            let entry = |[number, pseudonym]: [String; 2]| RosterEntry {
-                key: patient_key(&number),
-                pseudonym,
-                number,
+            let described = register.roster.take().unwrap_or_default();
+            let entry = |[number, pseudonym]: [String; 2]| {
+                let key = patient_key(&number);
+                let Patient { name, birth, .. } = described.get(&key).cloned().unwrap_or_default();
+                RosterEntry { key, pseudonym, number, name, birth }
             };
             let roster: Vec<RosterEntry> = patients.into_iter().map(entry).collect();
             self.adopt_withdrawals(state, &mut register, &roster);
@@ -142,12 +146,12 @@ impl Study {
 
         let refusers: BTreeSet<_> = register.withdrawals.withdrawn().map(|(key, _)| key).collect();
         let (mut file, mut withdrawn) = (files.create(ROSTER)?, BTreeSet::new());
-        for RosterEntry { key, pseudonym, number } in roster {
+        for RosterEntry { key, pseudonym, number, name, birth } in roster {
             if refusers.contains(key) {
                 withdrawn.insert(pseudonym.as_str());
             } else {
-                let number = number.replace(['\r', '\n'], " ");
-                file.append(format!("{key:016x} {pseudonym} {number}\n").as_bytes())?;
+                let facts = [number, name, birth].map(|it| it.replace(['\r', '\n', '\t'], " "));
+                file.append(format!("{key:016x} {pseudonym} {}\n", facts.join("\t")).as_bytes())?;
             }
         }
         file.finish()?;
@@ -228,7 +232,9 @@ pub(super) fn read_roster(data: &DeliveryFiles) -> io::Result<Vec<RosterEntry>> 
     let parse = |line: &str| {
         let mut fields = line.splitn(3, ' ');
         let (key, pseudonym) = (read_key(fields.next()?)?, fields.next()?.to_owned());
-        Some(RosterEntry { key, pseudonym, number: fields.next().unwrap_or_default().to_owned() })
+        let mut facts = fields.next().unwrap_or_default().split('\t');
+        let [number, name, birth] = [(); 3].map(|()| facts.next().unwrap_or_default().to_owned());
+        Some(RosterEntry { key, pseudonym, number, name, birth })
     };
     let read = |line: io::Result<String>| Ok(parse(&line?).ok_or(io::ErrorKind::InvalidData)?);
     data.open(ROSTER)?.lines().map(read).collect()

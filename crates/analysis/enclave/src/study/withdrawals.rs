@@ -35,7 +35,7 @@ pub struct RegisterLock {
 /// The stored tables. Of a patient's numbers, they know only the one that their records had.
 struct StoredTables<'a> {
     study: &'a Study,
-    patients: BTreeMap<PatientKey, &'a str>,
+    patients: BTreeMap<PatientKey, &'a RosterEntry>,
 }
 
 impl Study {
@@ -43,7 +43,8 @@ impl Study {
     /// [load](Study::load).
     pub fn register(&self) -> Result<(Register, RegisterLock)> {
         let lock = RegisterLock { _file: self.lock("register")? };
-        Ok((self.read_register(&self.state()?)?, lock))
+        let stored = self.read_register(&self.state()?)?;
+        Ok((Register { roster: Some(BTreeMap::new()), ..stored }, lock))
     }
 
     /// Deletes the rows of the patients whom the lines of a list name, and every unreleased output
@@ -94,7 +95,7 @@ impl Study {
     }
 
     fn settle(&self, register: &mut Register, roster: &[RosterEntry]) {
-        let patients = roster.iter().map(|patient| (patient.key, &*patient.number)).collect();
+        let patients = roster.iter().map(|patient| (patient.key, patient)).collect();
         let Ok(()) = register.settle(&mut StoredTables { study: self, patients });
     }
 }
@@ -104,11 +105,13 @@ impl Export for StoredTables<'_> {
 
     fn search(&mut self, wanted: &Wanted) -> std::result::Result<Vec<Record>, Infallible> {
         let found = self.patients.iter().filter(|(key, _)| wanted.has_patient(**key));
-        let record = |(patient, number): (&PatientKey, &&str)| Record {
+        let record = |(patient, entry): (&PatientKey, &&RosterEntry)| Record {
             patient: *patient,
             // The roster does not tell whether one table had two spellings.
-            file: (*number).to_owned(),
-            numbers: vec![(NumberRole::Filed, RECORD_NUMBER.to_owned(), (*number).to_owned())],
+            file: entry.number.clone(),
+            numbers: vec![(NumberRole::Filed, RECORD_NUMBER.to_owned(), entry.number.clone())],
+            name: entry.name.clone(),
+            birth: entry.birth.clone(),
             ..Record::default()
         };
         Ok(found.map(record).collect())

@@ -28,6 +28,31 @@ fn a_study_takes_only_confirmed_columns_and_knows_its_patients_by_number() {
 
 #[test]
 #[ignore = "needs a sandbox"]
+fn a_withdrawal_shows_and_checks_the_name_of_its_patient() {
+    let home = Home::new();
+    let mut table = "patient_id,name,birth_date,sex\n".to_owned();
+    for n in 0..40 {
+        let name = ["Alda Marrowby", "Ben Oakes", "Cy Dunn"][n % 3];
+        writeln!(table, "P70{n:02},{name},19{}-03-{},F", 40 + n, 10 + n % 17).unwrap();
+    }
+    home.write("ward.csv", table);
+    ok(&home, "enclave create study --name Ages --purpose Ageing");
+    ok(&home, "review ward.csv --schema ward.toml --plan study/plan.toml --by Lin --confirm all");
+    ok(&home, "enclave load study ward.csv --schema ward.toml");
+
+    // The second list is settled against the roster that the first has rewritten.
+    for (line, facts) in [("P7003", "Alda Marrowby,1943-03-13"), ("P7004", "Ben Oakes,1944-03-14")]
+    {
+        home.write("withdrawn.txt", line);
+        let shown = ok(&home, "enclave withdraw study withdrawn.txt --show").stdout;
+        assert!(shown.contains(facts), "{shown}");
+    }
+    home.write("withdrawn.txt", "P7005 Alda Marrowby");
+    assert_eq!(run(&home, "enclave withdraw study withdrawn.txt").code, Some(1));
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
 fn a_table_keeps_its_name_and_its_budget_from_load_to_load() {
     let home = study();
     let load = |file: &str, layout: &str| {

@@ -38,7 +38,7 @@ pub struct Patient {
 
 impl Patient {
     /// Fills in what is unknown.
-    pub(super) fn add(&mut self, other: Patient) {
+    pub fn add(&mut self, other: Patient) {
         for (own, theirs) in [
             (&mut self.number, other.number),
             (&mut self.column, other.column),

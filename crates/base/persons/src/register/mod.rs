@@ -51,6 +51,10 @@ pub struct Register {
     /// Losing them releases nobody: later lines find fewer patients, and hold the release.
     pub numbers: Numbers,
     pub withdrawals: Withdrawals,
+    /// If it is present, a run adds all patients of its export. A keeper needs them if it must
+    /// settle later lines without an export.
+    #[borsh(skip)]
+    pub roster: Option<BTreeMap<PatientKey, Patient>>,
 }
 
 /// The lines of all lists, with the patients whom they have found.

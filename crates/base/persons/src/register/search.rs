@@ -30,6 +30,7 @@ pub trait Export {
 pub struct Wanted {
     tags: BTreeSet<Tag>,
     patients: BTreeSet<PatientKey>,
+    is_everybody: bool,
 }
 
 /// What one record says about its patient. Unknown facts are empty.
@@ -55,6 +56,10 @@ pub(super) struct Candidates {
 }
 
 impl Wanted {
+    pub fn everybody() -> Wanted {
+        Wanted { is_everybody: true, ..Wanted::default() }
+    }
+
     pub(super) fn patients(patients: BTreeSet<PatientKey>) -> Wanted {
         Wanted { patients, ..Wanted::default() }
     }
@@ -64,7 +69,7 @@ impl Wanted {
     }
 
     pub fn has_patient(&self, patient: PatientKey) -> bool {
-        self.patients.contains(&patient)
+        self.is_everybody || self.patients.contains(&patient)
     }
 }
 

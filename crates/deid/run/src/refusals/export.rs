@@ -1,13 +1,13 @@
 //! Shows the register the patients of all formats, with their numbers.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use foldhash::HashSet;
 use medveil_deid_core::identity::Identifier;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::refusers::patient_key;
-use medveil_persons::register::{Export, NumberRole, Numbers, PatientKey, Record, Wanted};
+use medveil_persons::register::{Export, NumberRole, Numbers, Patient, PatientKey, Record, Wanted};
 use medveil_schema::{Cells, Index, OwnColumns, Table};
 use medveil_table::register::{Register, Roll};
 use medveil_table::{FoundRow, LinkedTable, PatientRows};
@@ -86,6 +86,27 @@ impl<'a> RunExport<'a> {
                 numbers.add(record.patient, number, (source, *role));
             }
         })
+    }
+
+    /// Adds the patients whose names or birth dates the tables have.
+    pub(super) fn describe(
+        &self,
+        roster: &mut BTreeMap<PatientKey, Patient>,
+    ) -> Result<(), DatasetError> {
+        let everybody = Wanted::everybody();
+        for (source, table, rows) in &self.tables {
+            if rows.own.name.is_empty() && rows.own.birth.is_none() {
+                continue;
+            }
+            self.read(source, table, &mut |linked, block| {
+                let mut found = BTreeSet::new();
+                rows.search(linked, block, &everybody, &mut found);
+                for (record, _) in &found {
+                    roster.entry(record.patient).or_default().add(Patient::from(record));
+                }
+            })?;
+        }
+        Ok(())
     }
 
     pub(super) fn open_deliveries(&mut self) -> Result<(), DatasetError> {

@@ -57,6 +57,9 @@ pub(crate) fn find(
     let job = &Job { progress: &|_| (), ..*job };
     let mut export = RunExport::new(request, sources, job);
     export.remember(&mut register.numbers)?;
+    if let Some(roster) = &mut register.roster {
+        export.describe(roster)?;
+    }
     if terms.is_kept {
         register.judge_duplicates(&mut export)?;
     }

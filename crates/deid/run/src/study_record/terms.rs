@@ -104,7 +104,7 @@ impl StoredHistory {
     pub(super) fn register(&self, file: &RecordFile) -> Option<Register> {
         let numbers = self.numbers.as_ref().and_then(|id| file.read_register(id));
         let numbers = numbers.and_then(|sealed| sealed.open(file.study())).unwrap_or_default();
-        Some(Register { numbers, withdrawals: self.withdrawals(file)? })
+        Some(Register { numbers, withdrawals: self.withdrawals(file)?, roster: None })
     }
 
     pub(super) fn withdrawals(&self, file: &RecordFile) -> Option<Withdrawals> {
