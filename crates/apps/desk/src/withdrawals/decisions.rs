@@ -150,6 +150,12 @@ fn advice(look: &Look, status: Status) -> &'static str {
              correct the line to their number alone.",
             "加号表示取消撤回，但该患者并未撤回。若其现在要求撤回，请更正为不带加号的编号。",
         ),
+        Status::Incomplete => look.say(
+            "Earlier exports were too large to remember this patient's other numbers. Add each \
+             of them, and then dismiss this line. The patient stays withdrawn.",
+            "此前的导出数据过大，未能记住该患者的其他编号。请逐一添加后再忽略此行，\
+             该患者仍为撤回状态。",
+        ),
         _ => look.say(
             "No patient of this or an earlier export has this number. If it is mistyped, its \
              patient would be delivered. Dismiss it only if it names no patient of the study yet.",

@@ -73,6 +73,7 @@ pub(super) fn state(look: &Look, finding: &Finding) -> Markup {
         Status::Ambiguous => (Tone::Bad, look.say("Unclear who is meant", "无法确定是哪位患者")),
         Status::Duplicate => (Tone::Bad, look.say("May have another record", "可能另有档案")),
         Status::NotWithdrawn => (Tone::Bad, look.say("Has not withdrawn", "此前并未撤回")),
+        Status::Incomplete => (Tone::Bad, look.say("May have other numbers", "可能另有编号")),
     };
     html! {
         (mark(tone, word))

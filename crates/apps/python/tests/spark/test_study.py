@@ -59,3 +59,13 @@ def test_withdrawn_patients_stay_out_as_on_one_machine(spread, key, tmp_path):
     terms["withdrawn"] = ["64008"]
     with pytest.raises(medveil.DataError, match="line 1: no patient has this number"):
         medveil.spark.deidentify({"visits": spread(visits)}, plan, key, out=tmp_path / "b", **terms)
+
+
+def test_a_withdrawal_waits_for_the_numbers_that_only_an_earlier_export_had(spread, key, tmp_path):
+    plan, terms = medveil.Plan("research-cohort"), {"study": "ageing", "exports": "increments"}
+    first = visits_in(2020).append_column("mrn", [[str(640_000 + at) for at in PATIENTS]])
+    medveil.spark.deidentify({"visits": spread(first)}, plan, key, out=tmp_path / "a", **terms)
+
+    second, terms["withdrawn"] = {"visits": spread(visits_in(2021))}, ["P000007"]
+    with pytest.raises(medveil.DataError, match="line 1: earlier exports were too large"):
+        medveil.spark.deidentify(second, plan, key, out=tmp_path / "b", **terms)

@@ -81,8 +81,13 @@ impl Withdrawals {
 
     /// Why the release must wait, and how to end that. It names lines only by their numbers.
     pub fn hold(&self) -> Option<Message> {
-        let causes =
-            [Status::Unmatched, Status::Ambiguous, Status::Duplicate, Status::NotWithdrawn];
+        let causes = [
+            Status::Unmatched,
+            Status::Ambiguous,
+            Status::Duplicate,
+            Status::NotWithdrawn,
+            Status::Incomplete,
+        ];
         let causes = causes.into_iter().filter_map(|status| self.explain(status));
         let causes = causes.reduce(|all, next| phrase!("{all}; {next}", "{all}；{next}"))?;
         let is_earlier = |line: &Line| line.status.holds() && line.position.is_none();
@@ -211,6 +216,13 @@ impl Status {
                 "`+` takes a withdrawal back, but this patient has none, so remove the `+` or the \
                  line",
                 "`+` 表示取消撤回，但该患者并未撤回，请删去 `+` 或整行"
+            ),
+            Self::Incomplete => phrase!(
+                "earlier exports were too large to remember this patient's other numbers, so give \
+                 each of them a line, and write `dismiss:` before those lines and this one; the \
+                 patient stays withdrawn",
+                "此前的导出数据过大，未能记住该患者的其他编号；请将这些编号各写一行，\
+                 并在这些行及本行的行首加上 `忽略：`，该患者仍为撤回状态"
             ),
         }
     }

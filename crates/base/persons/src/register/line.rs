@@ -60,12 +60,14 @@ pub enum Status {
     Duplicate,
     /// It would take back a withdrawal that was never made. The `+` may be a mere bullet.
     NotWithdrawn,
+    /// It names a person whose further numbers, which may lead to other records, are forgotten.
+    Incomplete,
 }
 
 impl Status {
     /// Whether the release must wait for the steward.
     pub fn holds(self) -> bool {
-        matches!(self, Self::Unmatched | Self::Ambiguous | Self::Duplicate | Self::NotWithdrawn)
+        !matches!(self, Self::Withdrawn | Self::Dismissed | Self::Consents | Self::Overruled)
     }
 
     pub fn name(self) -> &'static str {
@@ -78,6 +80,7 @@ impl Status {
             Self::Ambiguous => "ambiguous",
             Self::Duplicate => "duplicate",
             Self::NotWithdrawn => "not-withdrawn",
+            Self::Incomplete => "incomplete",
         }
     }
 }

@@ -154,7 +154,10 @@ impl Withdrawals {
     pub fn delivered(&self) -> Withdrawals {
         let mut after = self.clone();
         after.lines.retain(|line| line.status != Status::Overruled);
-        after.lines.iter_mut().for_each(|line| line.is_delivered = true);
+        for line in &mut after.lines {
+            // A hosted study stores its lines while they hold, and only new ones are checked so.
+            line.is_delivered = line.status != Status::Incomplete;
+        }
         after
     }
 }

@@ -28,6 +28,8 @@ pub struct Numbers {
     apart: BTreeSet<Tag>,
     /// For two patients who share a number, the lower key first: whether they are one person.
     pub(super) verdicts: BTreeMap<(PatientKey, PatientKey), bool>,
+    /// The sources of further numbers that an earlier export had, but that were too many to keep.
+    pub(super) forgotten: BTreeSet<SourceId>,
 }
 
 /// A column or a format with numbers.
@@ -95,6 +97,14 @@ impl Numbers {
         }
     }
 
+    /// Notes that an export has numbers in this source which were not added.
+    pub fn note_forgotten(&mut self, name: &str, role: NumberRole) {
+        if matches!(role, NumberRole::Further | NumberRole::Identity) {
+            let source = self.source(name);
+            self.forgotten.insert(source);
+        }
+    }
+
     pub fn is_full(&self) -> bool {
         self.sorted >= MAX_ENTRIES
     }
@@ -105,7 +115,8 @@ impl Numbers {
             |entry: &&Entry| matches!(entry.role, NumberRole::Further | NumberRole::Identity);
         let known = self.entries.iter().filter(is_further).map(|entry| entry.patient);
         let known: BTreeSet<PatientKey> = known.collect();
-        known.is_empty() || patients.all(|patient| known.contains(&patient))
+        self.forgotten.is_empty()
+            && (known.is_empty() || patients.all(|patient| known.contains(&patient)))
     }
 
     /// Sorts what was added, as lookups and storage require. Returns how many there are.
@@ -209,6 +220,6 @@ fn digest(bytes: &[u8]) -> u64 {
 /// The source of the pseudonyms that lines have named.
 pub(super) const PSEUDONYM: &str = "pseudonym";
 
-/// About 100 MB. Beyond it, a line finds only the patients of its own export.
+/// About 100 MB. Beyond it, numbers are [forgotten](Numbers::note_forgotten).
 const MAX_ENTRIES: usize = 4_000_000;
 const UNSORTED: usize = 1 << 16;

@@ -86,6 +86,8 @@ impl Register {
             line.doubtful.retain(|patient| !decided.contains(patient));
             if !line.doubtful.is_empty() {
                 line.status = Status::Duplicate;
+            } else if !line.is_delivered && !line.is_dismissed && matcher.lacks_numbers(line) {
+                line.status = Status::Incomplete;
             }
         }
 
@@ -234,6 +236,19 @@ impl<'a> Matcher<'a> {
                 Naming::Other if !line.is_dismissed => true,
                 _ => reading.has_short_number,
             }
+    }
+
+    /// Whether an earlier export may have given the line's person a number that is forgotten. An
+    /// empty cell in this export shows that they have none in its column.
+    fn lacks_numbers(&self, line: &Line) -> bool {
+        let entries = line.patients.iter().flat_map(|patient| self.entries(*patient));
+        let mut known: BTreeSet<_> = entries.map(|entry| entry.source).collect();
+        let records = self.candidates.records.iter();
+        for record in records.filter(|record| line.patients.contains(&record.patient)) {
+            let columns = record.numbers.iter().map(|(_, column, _)| column);
+            known.extend(columns.filter_map(|column| self.numbers.find_source(column)));
+        }
+        !self.numbers.forgotten.is_subset(&known)
     }
 
     /// `None` unless these patients are all one person.

@@ -294,3 +294,21 @@ fn searches_alone_find_what_the_whole_export_would() {
     let Ok(()) = register.settle(&mut Table::new(&rows));
     assert_eq!(register.withdrawals.withdrawn().count(), 3);
 }
+
+#[test]
+fn a_withdrawal_waits_for_the_numbers_that_an_earlier_export_has_left_unremembered() {
+    // The earlier delivery had the NHS number of 000555, whose second record comes only now.
+    let mut register = Register::default();
+    register.numbers.note_forgotten("nhs", NumberRole::Identity);
+    let rows = ["T204,,9434765919", "P001008,00052108,"];
+    assert_eq!(run(&mut register, &rows, "P001008", 1), ["withdrawn", "P001008"]);
+    assert_eq!(run(&mut register, &rows, "000555", 2), ["incomplete withdrawn", "P001008"]);
+
+    // Neither storing the line nor leaving it out of the next list ends the hold.
+    register.withdrawals = register.withdrawals.delivered();
+    assert_eq!(run(&mut register, &rows, "P001008", 2), ["withdrawn incomplete", "P001008"]);
+
+    let complete = run(&mut register, &rows, "dismiss: 000555\ndismiss: 9434765919", 2);
+    assert_eq!(complete, ["withdrawn withdrawn withdrawn", "T204 P001008"]);
+    assert!(register.withdrawals.exclusion().has_patient(key("000555"), "000555"));
+}

@@ -88,6 +88,27 @@ impl<'a> RunExport<'a> {
         })
     }
 
+    /// Notes the sources of the numbers that [`Self::remember`] has passed over, so that a later
+    /// withdrawal does not silently miss the records to which they lead.
+    pub(super) fn note_forgotten(&self, numbers: &mut Numbers) -> Result<(), DatasetError> {
+        let is_full = numbers.is_full();
+        for (source, table, rows) in &self.tables {
+            if is_full || source.spread().is_some() {
+                for (at, role) in &rows.own.numbers {
+                    numbers.note_forgotten(&table.columns[*at].name, *role);
+                }
+            }
+        }
+        if !is_full {
+            return Ok(());
+        }
+        self.each_other(&mut |record| {
+            for (role, source, _) in &record.numbers {
+                numbers.note_forgotten(source, *role);
+            }
+        })
+    }
+
     /// Adds the patients whose names or birth dates the tables have.
     pub(super) fn describe(
         &self,

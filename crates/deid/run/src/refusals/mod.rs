@@ -76,6 +76,12 @@ pub(crate) fn find(
                 notices::with_gap(reason, !register.numbers.knows_all(export.delivered_patients()));
             Err(stop(request, notices::with_advice(reason, request)))
         }
-        None => Ok(Refusers::new(register.withdrawals.exclusion().clone())),
+        None => {
+            // It concerns only later lists, since this export was searched.
+            if terms.is_kept {
+                export.note_forgotten(&mut register.numbers)?;
+            }
+            Ok(Refusers::new(register.withdrawals.exclusion().clone()))
+        }
     }
 }
