@@ -47,7 +47,8 @@ impl BlockFile {
             let length = buffer.len().min(BLOCK - start);
             let (part, rest) = buffer.split_at_mut(length);
             part.copy_from_slice(&self.load(number)?[start..start + length]);
-            (buffer, offset) = (rest, offset + length as u64);
+            buffer = rest;
+            offset += length as u64;
         }
         Ok(())
     }
@@ -63,7 +64,8 @@ impl BlockFile {
             let mut block = if length == BLOCK { [0; BLOCK] } else { self.load(number)? };
             block[start..start + length].copy_from_slice(&bytes[..length]);
             self.store(number, block)?;
-            (bytes, offset) = (&bytes[length..], offset + length as u64);
+            bytes = &bytes[length..];
+            offset += length as u64;
             self.size = self.size.max(offset);
         }
         Ok(())
@@ -74,6 +76,8 @@ impl BlockFile {
         for number in blocks(self.size)..blocks(size) {
             self.store(number, [0; BLOCK])?;
         }
+
+        // What is cut off must not return when the file grows again.
         let (last, end) = locate(size);
         if size < self.size && end > 0 {
             let mut block = self.load(last)?;

@@ -74,17 +74,18 @@ pub(crate) fn suspect(set: &DataSet<'_>) -> Option<Withheld> {
 
     let text = DESCRIPTIONS.into_iter().chain([BODY_PART]).map(|tag| set.text(tag).to_uppercase());
     let text = text.collect::<Vec<_>>().join(" ");
-    let has_any = |list: &str| {
-        let words = || text.split(|c: char| !c.is_alphanumeric());
-        list.split(' ').any(|term| match term.is_ascii() {
-            true => words().any(|word| word == term),
-            false => text.contains(term),
-        })
-    };
     let names_head = OF_THE_HEAD.iter().any(|word| text.contains(word));
     let is_slice = POSITIONS.into_iter().any(|tag| set.element(tag).is_some());
-    let is_elsewhere = has_any(BELOW_THE_NECK) && !has_any(HEAD_WORDS);
+    let is_elsewhere = has_any(&text, BELOW_THE_NECK) && !has_any(&text, HEAD_WORDS);
     (names_head || is_slice && !is_elsewhere || is_head_part(set)).then_some(reason)
+}
+
+/// Whether a text has one of the terms. Chinese has no spaces, so its terms match anywhere.
+fn has_any(text: &str, terms: &str) -> bool {
+    terms.split(' ').any(|term| match term.is_ascii() {
+        true => text.split(|c: char| !c.is_alphanumeric()).any(|word| word == term),
+        false => text.contains(term),
+    })
 }
 
 fn is_head_part(set: &DataSet<'_>) -> bool {

@@ -52,8 +52,10 @@ impl ReplacedDates {
     }
 
     fn weekday(&self, cleaned: &str, name: Match<'_>, shift: Option<i32>, chinese: bool) -> String {
-        let (word, is_beside_date) = (name.as_str(), self.is_beside_date(cleaned, name));
-        let (before, after) = (&cleaned[..name.start()], &cleaned[name.end()..]);
+        let word = name.as_str();
+        let is_beside_date = self.is_beside_date(cleaned, name);
+        let before = &cleaned[..name.start()];
+        let after = &cleaned[name.end()..];
 
         // `Sat` may be a saturation, and `一星期三次` is a frequency. A palsy is named after a day.
         let is_frequency = after.starts_with(['次', '回', '片', '粒', '针', '天'])

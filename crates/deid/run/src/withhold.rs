@@ -84,7 +84,8 @@ fn run(
     let mut is_probed = false;
     let mut outcome = loop {
         // One more pass finds all other losses. Otherwise each would cost a run, or a stop.
-        if !losses.is_empty() && !std::mem::replace(&mut is_probed, true) {
+        if !losses.is_empty() && !is_probed {
+            is_probed = true;
             losses.extend(search::take_probed(request, sources, job)?);
             versions.check()?;
         }
@@ -146,9 +147,14 @@ fn mark_unreleased(sources: &mut Sources, error: &DatasetError) -> bool {
         return false;
     }
     let found = sources.files.iter_mut().find(|source| *file == source.path.to_string_lossy());
-    found.is_some_and(|source| {
-        source.in_folder && !std::mem::replace(&mut source.releases_nothing, true)
-    })
+    match found {
+        // A table that is marked already would make the run start again for ever.
+        Some(source) if source.in_folder && !source.releases_nothing => {
+            source.releases_nothing = true;
+            true
+        }
+        _ => false,
+    }
 }
 
 /// Tells the steward which files have stayed, and the recipient how many were lost.

@@ -58,7 +58,8 @@ impl Tables {
                 cells.first = row.number;
                 cells.header = (row.cells.len() > 1).then(|| hasher.finish());
             }
-            (cells.count, cells.last) = (cells.count.saturating_add(1), row.number);
+            cells.count = cells.count.saturating_add(1);
+            cells.last = row.number;
         }
     }
 

@@ -55,7 +55,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if !copy.is_dir() || is_locked(&copy) {
             return Ok(());
         }
-        let storage = self.storage(dataset).map_err(|it| CustodianError::Job(it.to_string()))?;
+        let storage =
+            self.storage(dataset).map_err(|reason| CustodianError::Job(reason.to_string()))?;
         let partial = self.copies_folder(dataset).join("sealing.partial");
         let modified = copy.metadata().and_then(|it| it.modified()).map_err(file_fault(&copy))?;
 

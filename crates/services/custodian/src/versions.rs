@@ -251,7 +251,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         reading: &Reading<'_>,
     ) -> Result<Option<SourceFault>, JobError> {
         let Reading { id, settings, mapping, registered, accepted, losses, lost, .. } = *reading;
-        let (mut input, mut sources) = (reading.input, reading.sources.to_vec());
+        let mut input = reading.input;
+        let mut sources = reading.sources.to_vec();
         let base = self.store.versions(settings.label)?.pop();
         let latest = registered.map_or(0, |registered| registered.version);
         let copied = base.as_ref().map_or(0, |(copied, ..)| *copied);

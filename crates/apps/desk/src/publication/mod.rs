@@ -310,7 +310,8 @@ fn add(
         // A new key waits here, so that a refused attempt leaves none in the node's folder.
         let key = dataset_key(&node, &label)?;
         let trial_key = if key.exists() { key.clone() } else { folder.aside().join("dataset.key") };
-        let (sources, sealing_key) = (node.join("sources"), trial_key.clone());
+        let sources = node.join("sources");
+        let sealing_key = trial_key.clone();
         let write = spawn(move |cancelled| snapshot.write(&sources, &sealing_key, cancelled));
         let (copy, schema) = write.await?;
         let schema = (!schema.tables().is_empty()).then(|| schema.to_toml());

@@ -57,7 +57,8 @@ impl Visibility {
         self.is_tiny = get("font-size").map_or(self.is_tiny, is_tiny);
 
         if let Some(colour) = get("color").filter(|colour| !KEEPS_COLOUR.contains(colour)) {
-            (self.ink, self.is_clear) = (Colour::parse(colour), is_clear(colour));
+            self.ink = Colour::parse(colour);
+            self.is_clear = is_clear(colour);
         }
         let background =
             get("background-color").filter(|colour| !is_clear(colour) && *colour != "none");

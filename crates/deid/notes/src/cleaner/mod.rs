@@ -357,7 +357,8 @@ impl<'a> Cleaner<'a> {
         let bands_ages = self.scope == Scope::Note && self.demographics.contains(Kind::Age);
         let ages = Ages::new(text, if bands_ages { &found } else { &[] });
         let (mut at, mut previous) = (0, Cow::Borrowed(""));
-        let (first, mut dates) = (out.len(), ReplacedDates::default());
+        let first = out.len();
+        let mut dates = ReplacedDates::default();
         for finding in &found {
             let (between, piece) = (&text[at..finding.start], &text[finding.start..finding.end]);
             out.push_str(between);

@@ -165,7 +165,8 @@ fn fill(source: &mut Source, mut table: SpooledTable, is_as_seen: bool) -> io::R
     (source.hidden.positions, source.hidden.columns) =
         table.hidden_columns.into_iter().map(|(at, letters)| (position(at), letters)).unzip();
     source.hidden.outside = table.outside;
-    (source.size, source.packing) = (text.size()?, Packing::Sheet);
+    source.size = text.size()?;
+    source.packing = Packing::Sheet;
     source.text = Some(text);
     Ok(())
 }

@@ -202,7 +202,9 @@ fn write_rows(source: &Source, file: impl io::Write + Send) -> io::Result<()> {
     let read = source.read_rows(&job, &mut |cells| {
         line.clear();
         for (at, cell) in cells.iter().enumerate() {
-            line.extend((at > 0).then_some(b','));
+            if at > 0 {
+                line.push(b',');
+            }
             write_field(cell, &Dialect::plain(b',', true), cells.len() == 1, &mut line);
         }
         line.push(b'\n');

@@ -210,7 +210,8 @@ pub(crate) fn withhold(
         };
         for at in source.hidden_variables(table) {
             let column = &mut table.columns[at];
-            (column.remove, column.confirmed_by) = (true, None);
+            column.remove = true;
+            column.confirmed_by = None;
         }
     }
     Ok(Schema::new(tables).with_assessments(&model))

@@ -132,7 +132,8 @@ fn crop(source: &mut Source, range: &CellRange) -> io::Result<()> {
     let cut = cut(text, dialect.delimiter, fate, has_column)?;
     source.size = cut.text.size()?;
     source.hidden.outside = cut.values;
-    (source.text, source.before_quoting) = (Some(cut.text), None);
+    source.text = Some(cut.text);
+    source.before_quoting = None;
     source.encoding = Some(dialect.encoding.released());
     Ok(())
 }

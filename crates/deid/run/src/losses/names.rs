@@ -109,8 +109,9 @@ pub(crate) fn require_names(
         let confirmed = dictionary.tables().iter().filter(|table| table.confirmed_by.is_some());
         let mut missing = confirmed.filter(|table| lists_patients(table));
         let has_names = read.tables().iter().any(|table| table.columns.iter().any(is_name));
-        reasons
-            .extend(missing.next().filter(|_| !has_names).map(|table| needed(&table.file, text)));
+        if !has_names && let Some(table) = missing.next() {
+            reasons.push(needed(&table.file, text));
+        }
     }
     if reasons.is_empty() { Ok(()) } else { Err(DatasetError::refused_early(request, reasons)) }
 }
@@ -126,13 +127,9 @@ pub(super) fn is_needed(loss: &Loss, dictionary: &Schema) -> bool {
         None => loss.names != NameSource::None,
     };
     let mut columns = dictionary.tables().iter().flat_map(|table| &table.columns).peekable();
-    let is_text = |column: &Column| {
-        column.kind == Some(Kind::FreeText) || column.value_type == ValueType::Narrative
-    };
 
     // Without a dictionary, nothing says that there is no text.
-    has_names
-        && (columns.peek().is_none() || columns.any(|column| is_text(column) && !column.remove))
+    has_names && (columns.peek().is_none() || columns.any(is_kept_text))
 }
 
 /// The released files with cleaned text, sorted.
@@ -140,10 +137,10 @@ fn files_with_text<'a>(released: &'a Released, read: &Schema) -> Vec<&'a str> {
     let mut files = Vec::new();
     for file in &released.figures.files {
         let mut cleaning = file.rules.iter().filter(|rule| rule.action == "clean-text");
-        let is_narrative =
-            |column: &Column| column.value_type == ValueType::Narrative && !column.remove;
         if cleaning.any(|rule| rule.counts.kept + rule.counts.changed > 0)
-            || read.table(&file.path).is_some_and(|table| table.columns.iter().any(is_narrative))
+            || read
+                .table(&file.path)
+                .is_some_and(|table| table.columns.iter().any(is_kept_narrative))
         {
             files.push(file.path.as_str());
         }
@@ -196,6 +193,14 @@ fn lists_patients(table: &Table) -> bool {
     let has_row_each =
         table.row == Some(RowUnit::Patient) || table.link().is_some_and(|link| link.primary);
     has_row_each && !table.reference && table.columns.iter().any(is_name)
+}
+
+fn is_kept_text(column: &Column) -> bool {
+    is_kept_narrative(column) || column.kind == Some(Kind::FreeText) && !column.remove
+}
+
+fn is_kept_narrative(column: &Column) -> bool {
+    column.value_type == ValueType::Narrative && !column.remove
 }
 
 fn is_name(column: &Column) -> bool {

@@ -32,7 +32,9 @@ impl<'a> TableFiles<'a> {
         let mut hidden = BTreeSet::new();
         for (at, (model, source)) in models.iter().zip(&sources).enumerate() {
             let Some(source) = *source else { continue };
-            named.extend((!reads_file_name(model)).then_some(source));
+            if !reads_file_name(model) {
+                named.push(source);
+            }
             hidden.extend(source.hidden_variables(model).into_iter().map(|column| (at, column)));
         }
         TableFiles { names: names::propose(&named), sources, hidden }

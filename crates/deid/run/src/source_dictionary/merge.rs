@@ -30,11 +30,7 @@ impl MergedDictionary {
             return MergedDictionary { dictionary: only.clone(), conflicts };
         }
 
-        let mut sides = [base, saved, edited].map(|side| {
-            BTreeMap::from_iter(
-                side.tables().iter().map(|table| (table.file.clone(), table.clone())),
-            )
-        });
+        let mut sides = [base, saved, edited].map(tables_by_file);
         follow_exports(&mut sides, base, edited);
         follow_exports(&mut sides, base, saved);
         let files: BTreeSet<&String> = sides.iter().flat_map(BTreeMap::keys).collect();
@@ -60,6 +56,10 @@ impl MergedDictionary {
             "其间已有人对 {names} 作出不同的回答，本次回答未保存；请重新确认源数据字典"
         ))
     }
+}
+
+fn tables_by_file(dictionary: &Schema) -> BTreeMap<String, Table> {
+    dictionary.tables().iter().map(|table| (table.file.clone(), table.clone())).collect()
 }
 
 /// The value to keep, unless both sides have changed it in different ways.
@@ -111,18 +111,25 @@ fn merge_table(
         let confirmed = if saved_link.1.is_some() { saved_link } else { edited_link };
         (saved_link.0 == edited_link.0).then_some(confirmed)
     });
-    conflicts.extend(agreed.is_none().then(|| name.to_owned()));
+    if agreed.is_none() {
+        conflicts.push(name.to_owned());
+    }
     let ((patient, through, reference), by) = agreed.unwrap_or(edited_link);
-    (table.patient, table.through) = (patient.clone(), through.clone());
-    (table.reference, table.confirmed_by) = (reference, by.clone());
+    table.patient = patient.clone();
+    table.through = through.clone();
+    table.reference = reference;
+    table.confirmed_by = by.clone();
 
+    // Columns keep the order of the later edit. Those that only the saved one has follow.
     let by_name = sides
         .map(|side| BTreeMap::from_iter(side.columns.iter().map(|column| (&column.name, column))));
     let added = saved.columns.iter().filter(|column| !by_name[2].contains_key(&column.name));
     for column in edited.columns.iter().chain(added) {
         let entries = by_name.each_ref().map(|side| side.get(&column.name).copied());
         let agreed = merge_column(entries);
-        conflicts.extend(agreed.is_none().then(|| edited.qualify(&column.name)));
+        if agreed.is_none() {
+            conflicts.push(edited.qualify(&column.name));
+        }
         table.columns.extend(agreed.unwrap_or(entries[2]).cloned());
     }
     Some(table)
@@ -162,8 +169,6 @@ fn merge_column([base, saved, edited]: [Option<&Column>; 3]) -> Option<Option<&C
     }
 
     // To list a column is no answer, unless that withdraws an earlier one.
-    let says_nothing =
-        |entry: Option<&Column>| entry.is_none_or(|column| *column == unanswered(column));
     if says_nothing(base) && (says_nothing(saved) || says_nothing(edited)) {
         return Some(if says_nothing(edited) { saved } else { edited });
     }
@@ -173,6 +178,10 @@ fn merge_column([base, saved, edited]: [Option<&Column>; 3]) -> Option<Option<&C
     let is_same = meaning(first) == meaning(second)
         && first.known_as.zip(second.known_as).is_none_or(|(one, other)| one == other);
     is_same.then_some(if first.is_confirmed() { saved } else { edited })
+}
+
+fn says_nothing(entry: Option<&Column>) -> bool {
+    entry.is_none_or(|column| *column == unanswered(column))
 }
 
 /// An entry without what its confirmation adds.

@@ -171,7 +171,8 @@ fn tables(receipt: &Receipt) -> Vec<Table> {
     for column in
         tables.iter_mut().flat_map(|table| &mut table.columns).filter(|column| column.open)
     {
-        (column.open, column.remove) = (false, false);
+        column.open = false;
+        column.remove = false;
     }
 
     // A patient's column that joins nothing has no key, but the record must name it.

@@ -75,7 +75,9 @@ impl Inputs {
             if note.name != note.origin && !name.ends_with(".txt") {
                 name.push_str(".txt");
             }
-            renamed.extend(is_new.then(|| (name.clone(), paths::with_slashes(&note.path))));
+            if is_new {
+                renamed.insert(name.clone(), paths::with_slashes(&note.path));
+            }
             note.name = name.into();
         }
         Ok(renamed)
