@@ -5,13 +5,14 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::input::List;
+use medveil_platform::paths;
 use medveil_schema::Schema;
 use medveil_scratch::Content;
 
 use crate::intake::{self, Scope, comments};
 use crate::layouts::Layouts;
 use crate::skipped::{Part, Skipped};
-use crate::source::{Source, SourceError, read_error, single};
+use crate::source::{Source, SourceError, has_packed_data, read_error, single};
 
 /// What some inputs hold. It gives up its sources only to a caller that says what becomes of the
 /// skipped parts.
@@ -45,6 +46,15 @@ impl Discovery {
     /// Those of [`Discovery::new`], and a workbook that is named itself.
     pub fn plain(inputs: &[PathBuf]) -> Result<Self, SourceError> {
         Self::list(inputs, Scope::Registered, Layouts::default())
+    }
+
+    /// Whether a file was skipped that [holds data in a container](has_packed_data).
+    pub fn skips_packed_data(&self) -> bool {
+        let images = self.sources.iter().flat_map(Source::images).map(|image| &image.path);
+        let read = self.sources.iter().map(|source| &source.path).chain(images);
+        let files = read.chain(self.skipped.iter().map(|skipped| &skipped.file));
+        let names = Vec::from_iter(files.map(|file| paths::with_slashes(file)));
+        has_packed_data(names.iter().map(String::as_str))
     }
 
     /// Counts the sources that `is_wanted` refuses as skipped.

@@ -155,7 +155,9 @@ pub use setup::{Run, RunOptions, SetupError};
 pub use side_file::SideFile;
 pub use skipped::{Part, Skipped};
 pub use source::released as released_source;
-pub use source::{Source, SourceError, Sources, discover_plain, is_data, is_named_as_image};
+pub use source::{
+    Source, SourceError, Sources, discover_plain, has_packed_data, is_data, is_named_as_image,
+};
 pub use source_dictionary::MergedDictionary;
 pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
 pub use stage::{Stage, StageError};

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use medveil_errors::Message;
 use medveil_ledger::{Digest, Slug};
-use medveil_run::{Source, is_data, is_named_as_image, table_of_part};
+use medveil_run::{Source, has_packed_data, is_data, is_named_as_image, table_of_part};
 use medveil_scratch::{SealedNames, Storage};
 use medveil_vault::store::{Address, Bucket, Buckets, Found, StoreError};
 use tokio::runtime::Runtime;
@@ -23,7 +23,7 @@ use crate::files::{make_private, remove};
 use crate::pacs_source;
 use crate::reason::Reason;
 use crate::settings::{DatasetSettings, Place};
-use crate::source::live;
+use crate::source::{PACKED_DATA, live};
 use crate::source_fault::SourceFault;
 
 /// The listing of a live source.
@@ -321,6 +321,9 @@ impl LiveSources {
         let (runtime, bucket) = self.bucket(label, address, buckets)?;
         let listed = runtime.block_on(bucket.list());
         let mut objects = listed.map_err(|error| fault(address, Path::new(""), error))?;
+        if has_packed_data(objects.iter().map(|object| object.name.as_str())) {
+            return Err(Reason::Source { fault: PACKED_DATA.into() }.into());
+        }
         objects.retain(|object| {
             let name = Path::new(&object.name);
             is_data(name) || is_named_as_image(name)

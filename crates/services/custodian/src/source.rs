@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::merkle::{Checkpoints, Hash};
 use medveil_deid_core::receipt::files_root;
 use medveil_deid_core::study::{Prf, Suite};
-use medveil_run::{Discovery, Source};
+use medveil_run::{Discovery, Source, SourceError};
 use medveil_table::Side;
 
 use crate::layout::{Layout, SchemaFile};
@@ -98,9 +98,16 @@ pub(crate) fn place(row: u64, counts: impl IntoIterator<Item = u64>) -> Option<(
 
 /// The data files of a live source.
 pub(crate) fn live(path: &Path) -> Result<Vec<Source>, Reason> {
-    let sources = Discovery::plain(&[PathBuf::from(path)])
-        .map_err(|error| Reason::Source { fault: error.to_string() })?
-        .ignore_skipped("`dataset add` names them, and a node's log must not");
+    let found = Discovery::plain(&[PathBuf::from(path)]).map_err(|error| match error {
+        // Its own text lists the formats of a run, which are more.
+        SourceError::Nothing { path } => Reason::Source { fault: format!("{path} {NO_DATA}") },
+        error => Reason::Source { fault: error.to_string() },
+    })?;
+    if found.skips_packed_data() {
+        return Err(Reason::Source { fault: PACKED_DATA.into() });
+    }
+
+    let sources = found.ignore_skipped("`dataset add` names them, and a node's log must not");
     let mut sizes = sources.iter().flat_map(Source::images).map(|image| image.size);
     if let Some(record) = sizes.position(|size| size > MAX_IMAGE as u64) {
         let (image, most) = (images::shown(record as u64), MAX_IMAGE >> 20);
@@ -108,6 +115,14 @@ pub(crate) fn live(path: &Path) -> Result<Vec<Source>, Reason> {
     }
     Ok(sources)
 }
+
+const NO_DATA: &str = "\
+    has no file that a dataset can hold: CSV, Parquet, FHIR, HL7 v2 or DICOM, not compressed";
+
+/// It names no file, since the log gets it.
+pub(crate) const PACKED_DATA: &str = "\
+    the source has a workbook, a compressed file or a file of SAS, SPSS or Stata, whose data would \
+    be left out; unpack it or save it as CSV under the same name, or move it away";
 
 #[cfg(test)]
 mod tests {

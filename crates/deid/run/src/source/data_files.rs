@@ -1,5 +1,6 @@
 //! Tells which files of a folder may contain data, mostly by their names.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::Path;
 
@@ -7,8 +8,8 @@ use medveil_documents::Container;
 use medveil_platform::paths;
 use medveil_scratch::Content;
 
-use crate::formats::Format;
 use crate::formats::recognise::ends_in;
+use crate::formats::{Format, sheets};
 use crate::intake;
 
 /// A name without the extension of the compression.
@@ -25,6 +26,8 @@ pub(crate) fn bare(name: &str) -> &str {
 const BOOKS: [&str; 4] = ["xlsx", "xlsm", "xls", "ods"];
 /// Extensions of compressed files, after that of their content.
 const PACKED: [&str; 3] = ["gz", "zst", "zstd"];
+/// Extensions of archives, and of the files of SAS, SPSS and Stata.
+const OTHER_CONTAINERS: [&str; 6] = ["zip", "sas7bdat", "xpt", "sav", "zsav", "dta"];
 
 /// The names of all files in a folder that may contain data. Only XML is judged by its content.
 pub(crate) fn names(folder: &Path) -> std::io::Result<Vec<String>> {
@@ -63,6 +66,26 @@ pub(crate) fn is_named_as_workbook(path: &Path) -> bool {
 pub(crate) fn holds_data(name: &str) -> bool {
     let inner = Path::new(bare(name));
     is_data(inner) || is_named_as_workbook(inner) || is_named_as_image(inner)
+}
+
+/// Whether one of these files holds data in a container, which a dataset cannot have. It does not
+/// count if its content lies beside it, as `visits.csv` or `visits/` beside `visits.xlsx`.
+pub fn has_packed_data<'a>(names: impl Iterator<Item = &'a str>) -> bool {
+    let (packed, plain): (BTreeSet<&str>, BTreeSet<&str>) = names.partition(|name| is_packed(name));
+    packed.into_iter().any(|name| {
+        let stem = sheets::stem(bare(name));
+        let is_unpacked = [format!("{stem}."), format!("{stem}/")].iter().any(|start| {
+            plain.range(start.as_str()..).next().is_some_and(|next| next.starts_with(start))
+        });
+        !is_unpacked
+    })
+}
+
+fn is_packed(name: &str) -> bool {
+    let path = Path::new(name);
+    let is_plain = is_data(path) || is_named_as_image(path);
+    let is_container = holds_data(name) && !is_plain || ends_in(path, &OTHER_CONTAINERS);
+    is_container && !intake::is_housekeeping(path, name)
 }
 
 /// Whether the name is that of a plain data file. Other files of a folder are skipped and named in

@@ -24,7 +24,7 @@ use medveil_table::{
 use medveil_words::Words;
 
 pub(crate) use self::data_files::{bare, holds_data, is_named_as_workbook, names, parts};
-pub use self::data_files::{is_data, is_named_as_image};
+pub use self::data_files::{has_packed_data, is_data, is_named_as_image};
 pub use self::error::SourceError;
 pub(crate) use self::error::{invalid, read_error};
 use crate::error::DatasetError;

@@ -311,6 +311,25 @@ fn the_loss_of_a_part_with_names_that_text_may_need_cannot_be_accepted() {
 }
 
 #[test]
+fn a_source_is_refused_while_a_container_would_be_left_out_of_it() {
+    let world = World::new(20);
+    let check = || source_check::check(&world.settings(), &world.settings().datasets[0]);
+    let path = |name: &str| world.home.path().join("data").join(name);
+    for name in ["labs.xlsx", "labs.csv.gz", "labs.zip", "labs.sas7bdat"] {
+        std::fs::write(path(name), "the name decides").unwrap();
+        let refusal = format!("{:?}", check().unwrap_err());
+        assert!(refusal.contains("would be left out"), "{name}: {refusal}");
+        std::fs::remove_file(path(name)).unwrap();
+    }
+
+    // An original beside its table, and the lock of an open workbook, lose nothing.
+    for name in ["visits.xlsx", "visits.csv.gz", "~$labs.xlsx"] {
+        std::fs::write(path(name), "the name decides").unwrap();
+    }
+    assert_eq!(check().unwrap().files.len(), 1);
+}
+
+#[test]
 fn a_new_source_is_checked_without_a_damaged_table_whose_loss_is_accepted() {
     let world = World::new(20);
     let labs = second_table("glucose", "5.5").replacen("P0009,5.5", "P0009,5.5,a,b", 1);
