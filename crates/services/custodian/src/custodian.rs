@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_ledger::{Action, ChallengeId, DatasetId, Digest, Outcome, ReleaseId};
+use medveil_run::copies;
 
 use crate::error::CustodianError;
 use crate::files::{make_private, private_file, read_key, remove_leftovers};
@@ -89,7 +90,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             make_private(&folder)?;
         }
         remove_leftovers(folder)?;
-        let custodian = Custodian::attach(settings, ledger, vault, interrupt)?;
+        let mut custodian = Custodian::attach(settings, ledger, vault, interrupt)?;
+        for (id, (dataset, _)) in &custodian.datasets {
+            custodian.store.seal_fields(dataset.label, *id)?;
+        }
         for dataset in &custodian.settings.datasets {
             custodian.protect_copies(dataset)?;
             if let Some((_, _, schema)) = custodian.store.versions(dataset.label)?.last() {
@@ -108,11 +112,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         interrupt: I,
     ) -> Result<Self, CustodianError> {
         let folder = &settings.folder;
-        let store = Store::open(&private_file(folder), ledger.chain(), ledger.organisation())?;
+        let mut store = Store::open(&private_file(folder), ledger.chain(), ledger.organisation())?;
         let mut datasets = BTreeMap::new();
         for dataset in &settings.datasets {
             let key = read_key(&dataset.key)?;
             let id = DatasetId::derive(ledger.chain(), ledger.organisation(), dataset.label);
+            store.storages.insert(dataset.label, copies::storage(&key));
             datasets.insert(id, (dataset.clone(), key));
         }
         let (live_sources, turn) = (LiveSources::default(), Turn::default());
@@ -141,7 +146,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// [`CustodianError`]: its key cannot be used.
     pub fn add_dataset(&mut self, dataset: DatasetSettings) -> Result<(), CustodianError> {
         let id = DatasetId::derive(self.ledger.chain(), self.ledger.organisation(), dataset.label);
-        self.datasets.insert(id, (dataset.clone(), read_key(&dataset.key)?));
+        let key = read_key(&dataset.key)?;
+        self.store.storages.insert(dataset.label, copies::storage(&key));
+        self.datasets.insert(id, (dataset.clone(), key));
+        self.store.seal_fields(dataset.label, id)?;
         self.protect_copies(&dataset)?;
         self.settings.datasets.push(dataset);
         Ok(())

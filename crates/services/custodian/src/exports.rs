@@ -257,7 +257,7 @@ pub(crate) fn acceptance_file(home: &Path, label: Slug) -> PathBuf {
 
 /// Reads the steward's acceptance.
 pub(crate) fn acceptance(home: &Path, settings: &DatasetSettings) -> Option<String> {
-    std::fs::read_to_string(acceptance_file(home, settings.label)).ok()
+    String::from_utf8(medveil_scratch::read(acceptance_file(home, settings.label)).ok()?).ok()
 }
 
 impl Store {

@@ -164,6 +164,7 @@ mod renewal;
 mod replaced;
 mod retry;
 mod run;
+mod sealed_fields;
 pub mod selection;
 mod settings;
 mod shared_drugs;

@@ -402,7 +402,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let k = LocalRecoding::frozen_class_size(&plan).filter(|_| !is_preview);
         if !is_preview {
             let study = (keys.first_release(id), cohort.dataset_version);
-            self.store.set_removals((id, version), study, &removals)?;
+            let label = self.dataset(progress.dataset)?.0.label;
+            self.store.set_removals(label, (id, version), study, &removals)?;
             self.write_private(progress.dataset, (id, version), &made.private)?;
         }
         if let Some((k, register)) = k.zip(made.register.as_ref()) {

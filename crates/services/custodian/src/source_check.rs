@@ -8,7 +8,7 @@ use medveil_deid_core::study::MasterKey;
 use medveil_ledger::{ChainId, OrganisationId, Slug};
 use medveil_omop::Mapped;
 use medveil_protocol::{DatasetProfile, Variable};
-use medveil_run::{Converted, fingerprint};
+use medveil_run::{Converted, copies, fingerprint};
 use medveil_vault::store::Buckets;
 use serde::Serialize;
 
@@ -18,7 +18,7 @@ use crate::common_model;
 use crate::conversion::Conversion;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::exports::acceptance_file;
-use crate::files::{make_private, private_file};
+use crate::files::{make_private, private_file, read_key};
 use crate::keys::dataset_study;
 use crate::layout::{Layout, SchemaFile};
 use crate::ledger::Reader;
@@ -170,7 +170,11 @@ pub fn registration(
     if !path.exists() {
         return Ok(None);
     }
-    let state = Store::open(&path, chain, owner)?.source(label)?;
+    let store = Store::open(&path, chain, owner)?;
+    for dataset in settings.datasets.iter().filter(|dataset| dataset.label == label) {
+        copies::load_key(&dataset.key);
+    }
+    let state = store.source(label)?;
     Ok(state.map(|(_, fault)| fault.map_or(Ok(()), Err)))
 }
 
@@ -180,7 +184,7 @@ pub fn latest_copy(settings: &Settings, label: Slug) -> Option<PathBuf> {
     let numbered = copies
         .flatten()
         .filter_map(|copy| Some((copy.file_name().to_str()?.parse::<u64>().ok()?, copy.path())));
-    numbered.max().map(|(_, path)| path).inspect(|path| medveil_run::copies::unlock(path))
+    numbered.max().map(|(_, path)| path).inspect(|path| copies::unlock(path))
 }
 
 /// Lets the custodian register an export despite its `fault`, as [`registration`] gives it. Returns
@@ -189,9 +193,14 @@ pub fn latest_copy(settings: &Settings, label: Slug) -> Option<PathBuf> {
 /// # Errors
 /// The custodian's folder cannot be written.
 pub fn accept(settings: &Settings, label: Slug, fault: &str) -> Result<PathBuf, CustodianError> {
+    // A fault may name files, so it is sealed like the dataset's copies.
+    let dataset = settings.datasets.iter().find(|dataset| dataset.label == label);
+    let dataset = dataset.ok_or_else(|| CustodianError::Job(format!("`{label}` has no key")))?;
+    let storage = copies::storage(&read_key(&dataset.key)?);
+
     let path = acceptance_file(&settings.folder, label);
     let partial = path.with_extension("partial");
-    std::fs::write(&partial, fault).map_err(file_fault(&partial))?;
+    storage.write(&partial, fault.as_bytes()).map_err(file_fault(&partial))?;
     std::fs::rename(&partial, &path).map_err(file_fault(&path))?;
     Ok(path)
 }

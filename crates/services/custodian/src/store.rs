@@ -4,16 +4,18 @@
 //! It is an SQLite file with mode 0600. Its notes about the ledger are only plans and earlier
 //! observations, so the custodian asks the ledger before each step.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::OpenOptions;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use medveil_ledger::{AccountId, ChainId, Digest, OrganisationId, ReleaseId, Slug};
+use medveil_scratch::Storage;
 use rusqlite::{Connection, OptionalExtension as _, params};
 use zeroize::Zeroizing;
 
 use crate::membership;
+use crate::sealed_fields::sealed_text;
 
 /// The private file cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -128,7 +130,9 @@ const PAYROLL_TABLES: &str = "
 pub struct Store {
     pub(crate) db: Connection,
     /// Whether the database's log may still contain erased rows.
-    unclean: bool,
+    pub(crate) unclean: bool,
+    /// How each dataset's [fields](crate::sealed_fields) are sealed.
+    pub(crate) storages: BTreeMap<Slug, Storage>,
 }
 
 const VERSION: i32 = 1;
@@ -235,14 +239,14 @@ impl Store {
         db.busy_timeout(Duration::ZERO)?;
         let unclean = !truncate_log(&db)?;
         db.busy_handler(Some(wait_for_lock))?;
-        Ok(Store { db, unclean })
+        Ok(Store { db, unclean, storages: BTreeMap::new() })
     }
 
     /// Opens the file for a reader beside the running custodian.
     pub(crate) fn read_only(path: &Path) -> Result<Self, StoreError> {
         let db = Connection::open_with_flags(path, rusqlite::OpenFlags::SQLITE_OPEN_READ_ONLY)?;
         db.set_prepared_statement_cache_capacity(64);
-        Ok(Store { db, unclean: false })
+        Ok(Store { db, unclean: false, storages: BTreeMap::new() })
     }
 
     /// Writes very many items in short transactions, between which other connections can write.
@@ -303,7 +307,7 @@ impl Store {
 
     /// Moves everything from the write-ahead log into the file and truncates the log, if something
     /// was erased. SQLite overwrites deleted rows in the file, but not in the log.
-    fn clean(&mut self) -> Result<(), StoreError> {
+    pub(crate) fn clean(&mut self) -> Result<(), StoreError> {
         if !self.unclean {
             return Ok(());
         }
@@ -455,8 +459,9 @@ impl Store {
         let mut statement = self.db.prepare(
             "SELECT version, fingerprint, schema FROM version WHERE label = ?1 ORDER BY version",
         )?;
-        let rows = statement
-            .query_map([label.as_str()], |row| Ok((number(row, 0)?, row.get(1)?, row.get(2)?)))?;
+        let rows = statement.query_map([label.as_str()], |row| {
+            Ok((number(row, 0)?, row.get(1)?, sealed_text(row, 2)?.unwrap_or_default()))
+        })?;
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
@@ -473,7 +478,7 @@ impl Store {
     ) -> Result<(), StoreError> {
         self.db.execute(
             "INSERT OR REPLACE INTO version VALUES (?1, ?2, ?3, ?4)",
-            params![label.as_str(), integer(version), fingerprint, schema],
+            params![label.as_str(), integer(version), fingerprint, self.seal(label, schema)?],
         )?;
         Ok(())
     }
@@ -498,7 +503,7 @@ impl Store {
         let found = self.db.query_row(
             "SELECT seen, fault FROM source WHERE label = ?1",
             [label.as_str()],
-            |row| Ok((row.get(0)?, row.get(1)?)),
+            |row| Ok((sealed_text(row, 0)?.unwrap_or_default(), sealed_text(row, 1)?)),
         );
         Ok(found.optional()?)
     }
@@ -513,9 +518,10 @@ impl Store {
         seen: &str,
         fault: Option<&str>,
     ) -> Result<(), StoreError> {
+        let fault = fault.map(|fault| self.seal(label, fault)).transpose()?;
         self.db.execute(
             "INSERT OR REPLACE INTO source VALUES (?1, ?2, ?3)",
-            params![label.as_str(), seen, fault],
+            params![label.as_str(), self.seal(label, seen)?, fault],
         )?;
         Ok(())
     }

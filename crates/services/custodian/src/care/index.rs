@@ -32,6 +32,7 @@ use crate::ledger::Reader;
 use crate::preview::read_only;
 use crate::record_patients::RecordPatients;
 use crate::records::Records;
+use crate::sealed_fields::sealed_text;
 use crate::settings::{DatasetSettings, Settings};
 use crate::source::Dataset;
 use crate::store::{integer, number};
@@ -51,7 +52,7 @@ const SEVERAL: &str = "  ";
 const TABLES: &str = "
     PRAGMA journal_mode = OFF;
     PRAGMA synchronous = OFF;
-    CREATE TABLE about (version INTEGER NOT NULL, schema TEXT NOT NULL, copied_ms INTEGER NOT NULL);
+    CREATE TABLE about (version INTEGER NOT NULL, schema BLOB NOT NULL, copied_ms INTEGER NOT NULL);
     CREATE TABLE header (file INTEGER PRIMARY KEY, bytes BLOB);
     -- Neighbouring records of one patient. `bytes` is sealed, or null if they are at `start` of
     -- the file.
@@ -101,7 +102,7 @@ pub fn update_index(
     let (dataset, (version, fingerprint, schema)) =
         dataset.zip(custodian.store.versions(label)?.pop()).ok_or(CareError::Preparing)?;
     let parts = [&fingerprint, &schema, &dataset.patient].map(|part| part.as_bytes());
-    let digest = Digest::of("medveil/care-index/4", &parts);
+    let digest = Digest::of("medveil/care-index/5", &parts);
     let home = folder.join(label.as_str());
     let (partial, index) = (home.join("next.partial"), home.join(format!("{version}-{digest}")));
     if !index.exists() {
@@ -131,6 +132,7 @@ fn build(
     let db = Connection::open(out.join(FILE))?;
     db.execute_batch(TABLES)?;
     let copied_ms = milliseconds(fs::metadata(copy)?.modified()?);
+    let schema = seal(storage, schema.as_bytes())?;
     let about = params![integer(version), schema, integer(copied_ms)];
     db.execute("INSERT INTO about VALUES (?1, ?2, ?3)", about)?;
     let mut insert = db.prepare("INSERT INTO run VALUES (?1, ?2, ?3, ?4, ?5)")?;
@@ -316,9 +318,9 @@ fn read(index: &Path, patient_column: &str, patient: &str) -> Result<Extract, Ca
         Ok(ExtractedFile { header: row.get(0)?, ..ExtractedFile::default() })
     })?;
     let mut files = files.collect::<Result<Vec<_>, _>>()?;
-    let about = |row: &rusqlite::Row<'_>| Ok((number(row, 0)?, row.get(1)?, number(row, 2)?));
-    let (version, schema, copied_ms): (_, String, _) =
-        db.query_row("SELECT * FROM about", [], about)?;
+    let (version, schema, copied_ms) = db.query_row("SELECT * FROM about", [], |row| {
+        Ok((number(row, 0)?, sealed_text(row, 1)?.unwrap_or_default(), number(row, 2)?))
+    })?;
     let described = SchemaFile::parse(&schema).ok_or(CareError::Failed)?;
     let lists = CodeLists::new(&described, patient_column);
     for (at, file) in files.iter_mut().enumerate() {

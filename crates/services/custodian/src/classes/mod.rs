@@ -45,6 +45,7 @@ pub fn list(
     let path = private_file(&settings.folder);
     let dataset = settings.datasets.iter().find(|dataset| dataset.label == label);
     let Some(dataset) = dataset.filter(|_| path.exists()) else { return Ok(None) };
+    medveil_run::copies::load_key(&dataset.key);
     let latest = Store::open(&path, chain, owner)?.versions(label)?.pop();
     let Some(files) = latest.and_then(|(.., text)| SchemaFile::parse(&text)) else {
         return Ok(None);

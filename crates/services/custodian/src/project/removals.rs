@@ -9,14 +9,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::extract::Recalled;
 use medveil_deid_core::plan::Plan;
-use medveil_ledger::ReleaseId;
+use medveil_ledger::{ReleaseId, Slug};
 use medveil_schema::{Column, ValueType};
 use rusqlite::params;
 use serde::{Deserialize, Serialize};
 
 use crate::amendments::Amendments;
 use crate::layout::SchemaFile;
-use crate::store::{Store, StoreError, integer};
+use crate::sealed_fields::sealed_text;
+use crate::store::{Store, StoreError, integer, number};
 
 /// It is added to older files, whose readers ignore it.
 pub(crate) const TABLE: &str = "
@@ -189,25 +190,37 @@ impl Store {
         dataset_version: u64,
     ) -> Result<Vec<Removals>, StoreError> {
         let mut statement = self.db.prepare(
-            "SELECT removed FROM removal JOIN given USING (release, version) WHERE posted = 1 AND \
-             study = ?1 AND dataset_version < ?2 GROUP BY removed ORDER BY max(dataset_version)",
+            "SELECT removed, dataset_version FROM removal JOIN given USING (release, version) \
+             WHERE posted = 1 AND study = ?1 AND dataset_version < ?2 ORDER BY dataset_version",
         )?;
-        let rows =
-            statement.query_map(params![study.0, integer(dataset_version)], |row| row.get(0))?;
-        let parse = |text: String| {
-            serde_json::from_str(&text).map_err(|_| StoreError::Damaged { table: "removal" })
-        };
-        rows.map(|text| parse(text?)).collect()
+        let rows = statement.query_map(params![study.0, integer(dataset_version)], |row| {
+            Ok((sealed_text(row, 0)?.unwrap_or_default(), number(row, 1)?))
+        })?;
+
+        // Equal removals count once, at their latest version.
+        let mut latest = BTreeMap::new();
+        for row in rows {
+            let (text, version) = row?;
+            latest.insert(text, version);
+        }
+        // Deliveries under a lost key had other date shifts, so nothing follows from them.
+        latest.remove("");
+        let mut texts = Vec::from_iter(latest);
+        texts.sort_by_key(|(_, version)| *version);
+
+        let damaged = |_| StoreError::Damaged { table: "removal" };
+        texts.iter().map(|(text, _)| serde_json::from_str(text).map_err(damaged)).collect()
     }
 
     /// Notes what a version of a release has removed, in place of any earlier attempt.
     pub(crate) fn set_removals(
         &self,
+        label: Slug,
         (release, version): (ReleaseId, u64),
         (study, dataset_version): (ReleaseId, u64),
         removals: &Removals,
     ) -> Result<(), StoreError> {
-        let text = serde_json::json!(removals).to_string();
+        let text = self.seal(label, &serde_json::json!(removals).to_string())?;
         self.db.execute(
             "INSERT OR REPLACE INTO removal VALUES (?1, ?2, ?3, ?4, ?5)",
             params![release.0, integer(version), study.0, integer(dataset_version), text],

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
-use medveil_scratch::{NameList, stored_path};
+use medveil_scratch::{NameList, stored_path, unseal};
 
 use crate::challenge::audited;
 use crate::exports::accept;
@@ -96,6 +96,18 @@ fn named_world() -> World {
 
 fn shows_the_name(folder: &Path) -> bool {
     format!("{:?}", paths_below(folder)).contains("Zhang Wei")
+        || !readable(folder, "Zhang Wei").is_empty()
+}
+
+/// Stores the fields that name files as Medveil 0.4 did.
+fn unseal_fields(folder: &Path) {
+    let db = rusqlite::Connection::open(folder.join("custodian.sqlite")).unwrap();
+    for (table, column) in [("version", "schema"), ("source", "seen"), ("removal", "removed")] {
+        let sql = format!("SELECT {column} FROM {table}");
+        let sealed: Vec<u8> = db.query_row(&sql, [], |row| row.get(0)).unwrap();
+        let text = String::from_utf8(unseal(sealed).unwrap()).unwrap();
+        db.execute(&format!("UPDATE {table} SET {column} = ?1"), [text]).unwrap();
+    }
 }
 
 #[test]
@@ -127,6 +139,8 @@ fn the_names_in_the_copies_of_an_earlier_program_are_hidden_at_the_start() {
     fs::remove_file(folder.join(format!("sources/{LABEL}.key-path"))).unwrap();
     let copied = || first.metadata().unwrap().modified().unwrap();
     let before = copied();
+    unseal_fields(&folder);
+    assert_eq!(readable(&folder, "Zhang Wei"), [folder.join("custodian.sqlite")]);
 
     drop(world.keeper());
     assert!(!shows_the_name(&folder));
