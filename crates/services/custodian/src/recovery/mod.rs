@@ -70,6 +70,8 @@ pub(crate) struct Attempts {
     pub(crate) denials: Vec<AccountId>,
     lost: BTreeMap<(ReleaseId, u64), releases::Lost>,
     pub(crate) lacks_decisions: bool,
+    /// The register's last batch and the ledger's, when no lost undo was found between them.
+    pub(crate) undos_searched: Option<(u64, u64)>,
     /// The last turn's connection. While none is open, each new one writes SQLite's index of its
     /// log to disk again.
     pub(crate) register: Option<crate::register::Database>,

@@ -330,7 +330,7 @@ fn file(folder: &Path) -> PathBuf {
     folder.join("register.sqlite")
 }
 
-fn decode<T: Canonical>(row: &rusqlite::Row<'_>, column: usize) -> rusqlite::Result<T> {
+pub(super) fn decode<T: Canonical>(row: &rusqlite::Row<'_>, column: usize) -> rusqlite::Result<T> {
     T::decode(row.get_ref(column)?.as_blob()?).map_err(|error| {
         rusqlite::Error::FromSqlConversionFailure(column, rusqlite::types::Type::Blob, error.into())
     })

@@ -43,6 +43,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let posted = self.posted_register()?;
         let next = posted.as_ref().map_or(1, |posted| posted.version + 1);
+        let mut gap = None;
         // An unreadable register counts as a missing one.
         match database.last_batch(next).ok().flatten() {
             Some(pending) if pending.batch == next => {
@@ -55,6 +56,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 }
             }
             stored => {
+                gap = stored.as_ref().map(|stored| (stored.batch, next - 1));
                 self.recovery.lacks_decisions =
                     stored.map(|stored| stored.root) != posted.map(|posted| posted.value.root);
             }
@@ -63,7 +65,22 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             tracing::debug!(%error, "cannot empty the log of the consent register");
         }
         self.recovery.register = Some(database);
+        drop(lock);
+
+        // The search is too costly for every turn, and its result changes only with a batch.
+        if self.recovery.lacks_decisions && gap.is_some() && gap != self.recovery.undos_searched {
+            match self.repeat_lost_undo() {
+                Ok(true) => return self.reconcile_register(),
+                Ok(false) => self.recovery.undos_searched = gap,
+                Err(error) => tracing::debug!(%error, "cannot search for a lost undo"),
+            }
+        }
         Ok(())
+    }
+
+    fn repeat_lost_undo(&self) -> Result<bool, RegisterError> {
+        Recorder::open(&self.settings, &self.ledger, self.ledger.organisation())?
+            .repeat_lost_undo(&self.store)
     }
 
     /// Makes a lost register again, which is complete if its batches only suspended releases.

@@ -161,7 +161,8 @@ impl<'a> Recorder<'a> {
     }
 
     /// Adds the next posted batches, as long as they have no decision. They only suspended
-    /// releases, so after a restore no import can repeat them.
+    /// releases, so after a restore no import can repeat them. Nor can it repeat a slip and its
+    /// undo, which are skipped if the latest batch has the register's root again.
     pub(super) fn adopt_suspensions(&self) -> Result<(), RegisterError> {
         let last = self.database.last_batch(u64::MAX)?;
         let mut batch = last.as_ref().map_or(0, |last| last.batch);
@@ -169,10 +170,14 @@ impl<'a> Recorder<'a> {
             Some(last) => (last.root, last.permits),
             None => (self.database.root(0)?, Permits::new()),
         };
+        let is_complete = self.is_latest(root)?;
         while let Some(next) = version::<Register>(self.ledger, &self.hospital, batch + 1)?
-            && next.value.root == root
+            && (is_complete || next.value.root == root)
         {
             batch += 1;
+            if next.value.root != root {
+                continue;
+            }
             let (permits, denied) = (permits.clone(), BTreeSet::new());
             let action = ConsentRecord { batch, root, permits, denied, after_loss: false };
             let sql = "INSERT INTO batch VALUES (?1, ?2)";
@@ -181,8 +186,18 @@ impl<'a> Recorder<'a> {
         Ok(())
     }
 
+    /// Whether the latest batch on the ledger has this root.
+    pub(super) fn is_latest(&self, root: Digest) -> Result<bool, LedgerError> {
+        let posted = latest::<Register>(self.ledger, &self.hospital)?;
+        Ok(posted.is_some_and(|posted| posted.value.root == root))
+    }
+
     /// The first batch on the ledger, from `from` on, that has this root.
-    fn find_posted(&self, root: Digest, mut from: u64) -> Result<Option<u64>, LedgerError> {
+    pub(super) fn find_posted(
+        &self,
+        root: Digest,
+        mut from: u64,
+    ) -> Result<Option<u64>, LedgerError> {
         while let Some(posted) = version::<Register>(self.ledger, &self.hospital, from)? {
             if posted.value.root == root {
                 return Ok(Some(from));
@@ -330,6 +345,15 @@ impl Batch<'_> {
     /// Makes the ledger refuse access to the releases for a purpose, as a refusal would.
     pub(crate) fn suspend(&mut self, purpose: Purpose) {
         self.action.denied.insert(purpose);
+    }
+
+    /// The root that the batch would have. Nothing is stored.
+    pub(super) fn into_trial_root(self) -> Result<Digest, RegisterError> {
+        let database = &self.recorder.database;
+        for bucket in &self.buckets {
+            database.rehash(*bucket, self.action.batch)?;
+        }
+        Ok(database.root(self.action.batch)?)
     }
 
     /// Stores the batch, which is then [pending](Recorder::pending).

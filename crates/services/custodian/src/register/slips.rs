@@ -8,8 +8,8 @@ use medveil_ledger::vocabulary::Effect;
 use medveil_protocol::register::{DecisionKind, RecordedDecision, tree};
 use rusqlite::{OptionalExtension as _, params};
 
-use super::database::Database;
-use super::{Batch, Hold, RegisterError};
+use super::database::{Database, decode};
+use super::{Batch, Hold, Recorder, RegisterError};
 use crate::store::{Store, StoreError, integer, number};
 
 /// How long a form can be taken back. It spans a weekend. Later, others have relied on the form:
@@ -41,6 +41,16 @@ impl Database {
         entry.optional()
     }
 
+    /// The forms that the desk could still take back when it entered its latest.
+    fn recent_entries(&self) -> rusqlite::Result<Vec<(String, RecordedDecision)>> {
+        let sql = "SELECT patient, body FROM entered JOIN decision USING (patient, body, batch)
+                   WHERE until_ms + ?1 >= (SELECT max(until_ms) FROM entered)";
+        let mut statement = self.sql.prepare(sql)?;
+        let rows =
+            statement.query_map([integer(UNDO_MS)], |row| Ok((row.get(0)?, decode(row, 1)?)))?;
+        rows.collect()
+    }
+
     /// Whether a patient's form was taken back, and not recorded again.
     pub(super) fn is_undone(
         &self,
@@ -49,6 +59,31 @@ impl Database {
     ) -> rusqlite::Result<bool> {
         Ok(self.retracted(patient)?.iter().any(|(form, ..)| form == decision)
             && !self.decisions(patient, u64::MAX)?.contains(decision))
+    }
+}
+
+impl Recorder<'_> {
+    /// Repeats an undo that a restore has lost, which no import can do. Only a root on the ledger
+    /// counts as its proof. Returns whether there was one.
+    pub(super) fn repeat_lost_undo(&self, store: &Store) -> Result<bool, RegisterError> {
+        for (patient, slip) in self.database.recent_entries()? {
+            let mut trial = self.begin()?;
+            let next = trial.action.batch;
+            trial.take_back(&patient, &slip)?;
+            let root = trial.into_trial_root()?;
+
+            // A refusal may have been recorded again in a later batch that is lost too.
+            let is_safe = slip.kind.effect() == Effect::Permit || self.is_latest(root)?;
+            if is_safe && self.find_posted(root, next)?.is_some() {
+                // It was in time, so the term of the entry no longer matters.
+                let mut batch = self.begin()?;
+                batch.undo(store, (&patient, &slip), 0)?;
+                batch.store(false)?;
+                store.note_undo()?;
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 }
 
@@ -96,10 +131,15 @@ impl Batch<'_> {
         (patient, slip): (&str, &RecordedDecision),
         now_ms: u64,
     ) -> Result<bool, RegisterError> {
-        let database = &self.recorder.database;
-        let entry = database.desk_entry(patient, slip)?;
+        let entry = self.recorder.database.desk_entry(patient, slip)?;
         let Some(entry) = entry.filter(|entry| now_ms < entry.until_ms) else { return Ok(false) };
         store.replace_holds(&[], &entry.holds)?;
+        self.take_back(patient, slip)?;
+        Ok(true)
+    }
+
+    fn take_back(&mut self, patient: &str, slip: &RecordedDecision) -> Result<(), RegisterError> {
+        let database = &self.recorder.database;
 
         // The end of a broader consent has the date, version and scan of the form that replaced it.
         let is_same_paper = |other: &RecordedDecision| {
@@ -123,7 +163,7 @@ impl Batch<'_> {
         for form in forms.iter().filter(|form| follows(form)) {
             self.retract(patient, form)?;
         }
-        Ok(true)
+        Ok(())
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::Path;
 
 use medveil_custodian::front_desk::{FrontDesk, PatientIndex, inclusions};
 use medveil_custodian::persons::Declaration;
@@ -16,7 +17,7 @@ use medveil_protocol::choices::{Assessment, Force};
 use medveil_protocol::front_desk::CardMatch::{Different, NotGiven, Same, Unavailable};
 use medveil_protocol::front_desk::{PaperForm, PatientFile, PatientLookup};
 
-use crate::anchors::import_faulty;
+use crate::anchors::{back_up, import_faulty, restore, settle};
 use crate::common::key;
 use crate::latest_refusal::{record, row};
 use crate::persons::{PEOPLE, person_row};
@@ -111,6 +112,16 @@ fn missing(world: &World, request: RequestId) -> Vec<u8> {
     let people = rows.map(|row| row[1].split_once('.').unwrap().0.parse().unwrap());
     let delivered: BTreeSet<u8> = people.collect();
     (1..=20).filter(|person| !delivered.contains(person)).collect()
+}
+
+/// Restores a backup, and lets the custodian recover. Returns whether its register is complete.
+fn recover(world: &World, backup: &Path) -> bool {
+    restore(world, backup);
+    work(world);
+    settle(world);
+    let mut keeper = world.keeper();
+    keeper.turn().unwrap();
+    !keeper.unrecovered().lacks_decisions
 }
 
 /// Has the people from 11 on consent, so that a cohort is large enough.
@@ -237,6 +248,55 @@ fn an_undo_ends_the_hold_that_a_slip_raised_and_raises_the_one_that_it_ended() {
     let slip = enter(&world, &paper(&patient(4), "withdrawal", HealthResearch, 9));
     assert!(holds().is_empty() && undo(&world, &patient(4), slip));
     assert!(unreadable.len() == 1 && holds() == unreadable);
+}
+
+#[test]
+fn a_backup_from_before_an_undone_slip_keeps_its_refusals_and_takes_new_ones() {
+    for earlier in [vec![], vec![2]] {
+        let world = hospital();
+        let withdrawal = |person| paper(&patient(person), "withdrawal", HealthResearch, 1);
+        for person in &earlier {
+            enter(&world, &withdrawal(*person));
+        }
+        let backup = back_up(&world);
+        let slip = enter(&world, &withdrawal(1));
+        assert!(undo(&world, &patient(1), slip));
+        assert!(recover(&world, &backup));
+
+        enter(&world, &withdrawal(3));
+        assert_eq!(missing(&world, request(&world, OptOut)), [earlier, vec![3]].concat());
+    }
+}
+
+#[test]
+fn a_backup_from_before_an_undo_loses_the_slip_again_and_nothing_else() {
+    let cases = [("withdrawal", OptOut, vec![2]), ("consent", Required, Vec::from_iter(1..=10))];
+    for (decision, mode, expected) in cases {
+        let world = hospital();
+        others_consent(&world);
+        enter(&world, &paper(&checkup(2), "withdrawal", HealthResearch, 1));
+        let slip = enter(&world, &paper(&checkup(1), decision, HealthResearch, 9));
+        let backup = back_up(&world);
+        assert!(undo(&world, &checkup(1), slip));
+
+        assert!(recover(&world, &backup));
+        assert_eq!(missing(&world, request(&world, mode)), expected);
+    }
+}
+
+#[test]
+fn a_restore_repeats_no_undo_of_a_refusal_that_was_recorded_again() {
+    let world = hospital();
+    let withdrawal = |person| paper(&patient(person), "withdrawal", HealthResearch, 1);
+    let slip = enter(&world, &withdrawal(1));
+    let backup = back_up(&world);
+    assert!(undo(&world, &patient(1), slip));
+    enter(&world, &withdrawal(1));
+    others_consent(&world);
+    assert!(!recover(&world, &backup));
+
+    others_consent(&world);
+    assert_eq!(missing(&world, request(&world, OptOut)), [1]);
 }
 
 #[test]
