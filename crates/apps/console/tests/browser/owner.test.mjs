@@ -370,6 +370,7 @@ task(8, "a patient withdraws, and leaves an opt-out study", async (tools) => {
   const continuing = patient.within(["can still use your data", "仍可使用您数据"]);
   await continuing.see(story.study);
   await continuing.see(["every patient who has not objected", "默认纳入所有未拒绝的患者"]);
+  await patient.see(["including future ones", "包括今后开展的研究"]);
   await patient.shot("outlook");
   await patient.click(["Stop these studies too", "一并停止这些研究"]);
   await patient.within(["will stop using your data", "将停止使用您数据"]).see(story.study);

@@ -59,19 +59,11 @@ impl Outlook {
         Self(timeout(LIST_TIMEOUT, change.studies(visit)).await.ok().and_then(Result::ok))
     }
 
-    /// Whether an objection may stop a study that would otherwise go on.
-    pub(super) fn needs_objection(&self) -> bool {
-        let is_stoppable =
-            |study: &Study| study.after.is_possible() && !matches!(study.after, Presence::Waived);
-        self.0.as_ref().is_none_or(|studies| studies.iter().any(is_stoppable))
-    }
-
     pub(super) fn render(&self, look: &Look, names: &Names) -> Markup {
         let Some(studies) = &self.0 else {
             return html! { p .notice { (look.say(
-                "The studies cannot be listed just now. Some may include every patient who has not \
-                 objected, and a withdrawal alone does not stop them.",
-                "暂时无法列出各项研究。部分研究默认纳入所有未拒绝的患者，仅撤回授权不会使其停止。"
+                "The studies cannot be listed just now.",
+                "暂时无法列出各项研究。"
             )) } };
         };
         let (continuing, stopping): (Vec<_>, Vec<_>) =

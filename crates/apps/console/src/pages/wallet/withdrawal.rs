@@ -51,11 +51,15 @@ async fn withdraw(visit: Visit, Path(handle): Path<String>, form: Form) -> Resul
             (ending(look, &names, given))
             @if let Some(outlook) = &outlook {
                 (outlook.render(look, &names))
-                @if outlook.needs_objection() {
-                    p { a .button.quiet href={
-                        (patient.path()) "/consents/" (given.consent.number) "/stop"
-                    } { (look.say("Stop these studies too", "一并停止这些研究")) } }
-                }
+                // The list has only running studies, so even an empty one promises nothing.
+                p { (look.say(
+                    "Some studies, including future ones, take in all patients who do not object. \
+                     A withdrawal alone does not stop them.",
+                    "部分研究（包括今后开展的研究）只要患者未拒绝即可纳入，仅撤回授权不会使其停止。"
+                )) }
+                p { a .button.quiet href={
+                    (patient.path()) "/consents/" (given.consent.number) "/stop"
+                } { (look.say("Stop these studies too", "一并停止这些研究")) } }
             }
             @if forbids {
                 p { strong { (look.say(
