@@ -1,5 +1,5 @@
 //! Copies the input for a node, which needs simple files: archives are unpacked, and sheets become
-//! CSV. The copy is sealed under the key of its dataset.
+//! CSV. The copy and its names are sealed under the key of its dataset.
 
 use std::{
     collections::BTreeSet,
@@ -21,7 +21,7 @@ use medveil_platform::{
 };
 use medveil_run::{Format, Source, copies, key_file, require_accepted};
 use medveil_schema::{Schema, Table, table_name};
-use medveil_scratch::{NewFile, Storage};
+use medveil_scratch::{NewFile, SealedNames, Storage};
 use medveil_table::Job;
 
 use crate::{
@@ -58,7 +58,7 @@ impl Snapshot {
         let hints = self.draft.reading.hints()?;
         let date_order = Some(hints.dates).filter(|order| *order != Default::default());
         let (job, corrected) = (job(hints, cancelled), &self.draft.dictionary);
-        let mut tables = Vec::new();
+        let (mut tables, mut names) = (Vec::new(), SealedNames::new(copy.path())?);
         for (source, scanned) in self.scan.sources.iter().zip(&self.scan.tables) {
             job.check().map_err(|_| Failed::stopped())?;
             if lost.contains(source.name.as_str()) {
@@ -66,7 +66,7 @@ impl Snapshot {
             }
             let hidden = scanned.model.as_ref().map(|model| source.hidden_variables(model));
             let hidden = hidden.unwrap_or_default();
-            let path = write_source(source, (&lost, &hidden), copy.path(), &storage, &job)?;
+            let name = write_source(source, (&lost, &hidden), &mut names, &storage, &job)?;
             self.input.progress.fetch_add(source.size, Ordering::Relaxed);
             let is_dated = date_order.is_some() && source.format == Format::Csv;
             // The scan has found the entries of a file that a later export renamed.
@@ -76,12 +76,13 @@ impl Snapshot {
             if let Some(mut table) =
                 table.or_else(|| (is_dated || !source.layout.is_empty()).then(Table::default))
             {
-                table.file = paths::with_slashes(path.strip_prefix(copy.path()).unwrap_or(&path));
+                table.file = paths::with_slashes(&name);
                 table.layout = source.layout.of_copy();
                 table.date_order = date_order.filter(|_| is_dated);
                 tables.push(table);
             }
         }
+        names.finish(&storage)?;
         Ok((copy, Schema::new(tables)))
     }
 }
@@ -108,11 +109,11 @@ pub(super) fn install_key(from: &Path, to: &Path) -> io::Result<()> {
     fs::remove_file(from)
 }
 
-/// Returns the path of the copy, which lacks the `lost` images and the cells of `hidden` columns.
+/// Returns the name of the copy, which lacks the `lost` images and the cells of `hidden` columns.
 fn write_source(
     source: &Source,
     (lost, hidden): (&BTreeSet<&str>, &[usize]),
-    folder: &Path,
+    names: &mut SealedNames,
     storage: &Storage,
     job: &Job<'_>,
 ) -> Result<PathBuf, Failed> {
@@ -120,33 +121,36 @@ fn write_source(
         let images = source.images().iter().filter(|image| !lost.contains(image.name.as_str()));
         for (number, image) in images.enumerate() {
             job.check().map_err(|_| Failed::stopped())?;
-            storage.copy(&image.path, &folder.join(format!("{number:07}.dcm")))?;
+            storage.copy(&image.path, &names.place(format!("{number:07}.dcm"))?)?;
         }
-        return Ok(folder.to_owned());
+        return Ok(PathBuf::new());
     }
     if source.format == Format::Csv {
-        let (path, file) = create(folder, source, "csv")?;
-        return write_csv(source, hidden, storage.begin(file)?, job).map(|()| path);
+        let (name, file) = create(names, source, "csv")?;
+        return write_csv(source, hidden, storage.begin(file)?, job).map(|()| name);
     }
     let own = Path::new(&source.name).extension().and_then(OsStr::to_str);
     // A document keeps its container.
     let own = own.filter(|own| source.format == Format::Text && !["gz", "zst"].contains(own));
-    let (path, file) = create(folder, source, own.unwrap_or(source.format.facts().endings[0]))?;
+    let (name, file) = create(names, source, own.unwrap_or(source.format.facts().endings[0]))?;
     let mut file = storage.begin(file)?;
     io::copy(&mut source.content()?, &mut file)?;
     file.finish()?;
-    Ok(path)
+    Ok(name)
 }
 
 /// Creates the file for a source. `a.xlsx` beside `a.csv` becomes `a.xlsx.csv`.
-fn create(folder: &Path, source: &Source, extension: &str) -> io::Result<(PathBuf, File)> {
-    let name = format!("{}.{extension}", table_name(&source.name));
-    let mut path = folder.join(&source.name).with_file_name(name);
-    if path.exists() {
-        path = folder.join(format!("{}.{extension}", source.name));
+fn create(
+    names: &mut SealedNames,
+    source: &Source,
+    extension: &str,
+) -> io::Result<(PathBuf, File)> {
+    let file_name = format!("{}.{extension}", table_name(&source.name));
+    let mut name = Path::new(&source.name).with_file_name(file_name);
+    if names.place(&name)?.exists() {
+        name = PathBuf::from(format!("{}.{extension}", source.name));
     }
-    fs::create_dir_all(path.parent().unwrap_or(folder))?;
-    File::create_new(&path).map(|file| (path, file))
+    File::create_new(names.place(&name)?).map(|file| (name, file))
 }
 
 /// Writes a table as the desk read it, so that the node needs no reading options.
@@ -197,9 +201,14 @@ mod tests {
             assert_eq!(install_key(&new, &key).is_ok(), is_first);
         }
         let storage = copies::storage(&key_file::read(&key).unwrap());
-        let path = write_source(&sources[0], (&BTreeSet::new(), &[]), &copy, &storage, &job);
-        let path = path.unwrap();
-        assert!(!String::from_utf8_lossy(&fs::read(&path).unwrap()).contains("Brook"));
+        let mut names = SealedNames::new(&copy).unwrap();
+        let name = write_source(&sources[0], (&BTreeSet::new(), &[]), &mut names, &storage, &job);
+        names.finish(&storage).unwrap();
+
+        let path = copy.join(name.unwrap());
+        assert!(path.ends_with("visits.csv") && !path.exists());
+        let stored = fs::read(medveil_scratch::stored_path(&path)).unwrap();
+        assert!(!String::from_utf8_lossy(&stored).contains("Brook"));
         assert!(String::from_utf8(medveil_scratch::read(path).unwrap()).unwrap().contains("Brook"));
     }
 }
