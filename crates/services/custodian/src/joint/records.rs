@@ -9,13 +9,14 @@ use medveil_ledger::state::job::JobFault;
 use medveil_ledger::{DatasetId, ReleaseId};
 use medveil_run::table_of_part;
 use medveil_schema::{Column, Schema};
+use medveil_scratch::SealedNames;
 use medveil_table::{Hints, Job as Run};
 
 use super::folder::{read, write};
 use super::{Part, Stop};
 use crate::classes::scope::Scope;
 use crate::custodian::Custodian;
-use crate::error::JobError;
+use crate::error::{JobError, file_fault};
 use crate::files::make_private;
 use crate::interrupt::Interrupt;
 use crate::layout::SchemaFile;
@@ -81,6 +82,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let scope = Scope { granted, schema, patient: &settings.patient, selection: None };
         // A job goes on after a restart.
         let storage = self.storage(settings).map_err(|error| part.source_fault(error))?;
+        let mut names = SealedNames::new(&folder).map_err(file_fault(&folder))?;
         for (at, records) in dataset.files.iter().enumerate() {
             let runs =
                 patients.runs(at).filter(|(_, id)| id.is_some_and(|id| members.contains(id)));
@@ -93,12 +95,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             if records.layout.is_table()
                 && (is_part || patients.runs(at).any(|(_, id)| id.is_some()))
             {
-                let path = folder.join(&records.name);
-                path.parent().map_or(Ok(()), make_private)?;
+                let path = names.place(&records.name).map_err(file_fault(&folder))?;
                 let written = records.write_part(&rows, &path, &storage);
                 written.map_err(|error| part.source_fault(error))?;
             }
         }
+        names.finish(&storage).map_err(file_fault(&folder))?;
         // The patients' part of the price is divided by this list.
         if part.grant.terms.price.fen > 0 {
             let (release, version) = (ReleaseId::derive(part.id, id), part.job.attempt.into());
