@@ -1,6 +1,5 @@
 //! Statistics, which go on while other things happen, and the people whose rows they read.
 
-use std::fs;
 use std::path::Path;
 
 use medveil_jobs::Query;
@@ -71,7 +70,8 @@ impl Statistic {
     pub fn observe(&mut self, world: &World, folder: &Path) {
         let (attempt, table) = (self.job(world).attempt, self.system.marker().0);
         let path = format!("jobs/{}/{attempt}/tables/{table}.csv", self.request);
-        let Ok(rows) = fs::read_to_string(folder.join(path)) else { return };
+        let Ok(rows) = medveil_scratch::read(folder.join(path)) else { return };
+        let rows = String::from_utf8(rows).unwrap();
         let people = Vec::from_iter(self.system.read(&rows).into_iter().map(|(_, person)| person));
         // A restore may bring an old copy back.
         self.is_copy_new |= people != self.people && !self.is_lost;
