@@ -4,7 +4,7 @@
 //! This number is known only at the end. So the first rows are held back, which is enough for most
 //! sheets. The text of the few others is written a second time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, BufReader, Write};
 use std::ops::Range;
 
@@ -13,7 +13,7 @@ use medveil_scratch::Spool;
 use memchr::{memchr_iter, memchr3};
 
 use crate::error::{Fault, Place, SheetError, letters};
-use crate::hidden::HiddenLines;
+use crate::hidden::{HiddenLines, united};
 use crate::tables::{Row, Tables};
 use crate::value::{Shown, Value};
 use crate::workbook::{Area, SpooledTable};
@@ -49,6 +49,10 @@ pub(crate) struct Grid {
     bytes: u64,
     limit: u64,
     pub(crate) hidden: HiddenLines,
+    /// The columns of the cells whose format shows nothing: in the current row, and in the earlier
+    /// rows that also have visible cells.
+    invisible_in_row: Vec<u32>,
+    invisible_columns: BTreeSet<u32>,
     /// The cells of the table, if a person has stated them, and the number of values elsewhere.
     area: Option<Area>,
     outside: u64,
@@ -96,6 +100,8 @@ impl Grid {
             bytes: 0,
             limit,
             hidden: HiddenLines::default(),
+            invisible_in_row: Vec::new(),
+            invisible_columns: BTreeSet::new(),
             area: None,
             outside: 0,
         })
@@ -151,6 +157,9 @@ impl Grid {
             self.text.truncate(start);
         } else {
             self.cells.push((column, self.text.len()));
+            if shown.hides(value) {
+                self.invisible_in_row.push(column);
+            }
         }
         Ok(())
     }
@@ -175,9 +184,9 @@ impl Grid {
         let typed = balances.filter(|(_, balance)| **balance > 0).map(|(at, _)| at).collect();
 
         // Rows and columns beyond the text have no cells, so it does not matter if they are hidden.
-        let HiddenLines { rows: mut hidden_rows, columns: hidden } = self.hidden;
+        let HiddenLines { rows: mut hidden_rows, columns: mut hidden, .. } = self.hidden;
+        hidden.extend(self.invisible_columns.iter().map(|column| *column..column + 1));
         hidden_rows.retain(|rows| u64::from(rows.start) < self.lines);
-        hidden_rows.sort_unstable_by_key(|rows| rows.start);
         let (blank, filled): (Vec<_>, Vec<_>) = columns
             .enumerate()
             .partition(|(_, column)| self.whole.is_none() && self.tables.is_blank(*column));
@@ -189,7 +198,7 @@ impl Grid {
             text,
             widest: self.widest,
             typed,
-            hidden_rows,
+            hidden_rows: united(hidden_rows),
             hidden_columns: hidden_columns.collect(),
             blank_columns: blank.into_iter().map(|(at, _)| at).collect(),
             outside: self.outside,
@@ -200,6 +209,7 @@ impl Grid {
         if self.cells.is_empty() {
             return Ok(());
         }
+        self.hide_invisible();
         let (text, ends) = (std::mem::take(&mut self.text), std::mem::take(&mut self.cells));
         let mut start = 0;
         let mut cells: Vec<(u32, &[u8])> = Vec::with_capacity(ends.len());
@@ -226,6 +236,17 @@ impl Grid {
         self.text.clear();
         self.cells.clear();
         Ok(())
+    }
+
+    /// Hides the current row if none of its cells is visible, and otherwise the columns of those
+    /// that are not. An emptied cell alone would pass for a missing value.
+    fn hide_invisible(&mut self) {
+        if self.invisible_in_row.len() == self.cells.len() {
+            self.hidden.hide_row(self.row);
+        } else {
+            self.invisible_columns.extend(self.invisible_in_row.iter().copied());
+        }
+        self.invisible_in_row.clear();
     }
 
     /// The values that this row gets from merged cells above it.

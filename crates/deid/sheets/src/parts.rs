@@ -15,7 +15,7 @@ use zip::{ZipArchive, ZipWriter};
 
 use crate::error::{Fault, SheetError};
 use crate::grid::Merged;
-use crate::hidden::is_hidden_tag;
+use crate::hidden::{LEAST_WIDTH, is_hidden_tag};
 use crate::limits::{CELL, check_cells, check_list};
 use crate::quick::Texts;
 
@@ -82,7 +82,7 @@ impl Parts {
         let part = self.zip.by_name(name).map_err(|_| damaged())?;
         let mut xml = Reader::from_reader(BufReader::new(part).take(CELL << 20));
         each(&mut xml, "sheetData", |tag| {
-            if tag.local_name().as_ref() == "col" && is_hidden_tag(tag, "width") {
+            if tag.local_name().as_ref() == "col" && is_hidden_tag(tag, "width", LEAST_WIDTH) {
                 let (from, to) = (number(tag, "min")?, number(tag, "max")?);
                 hidden.push(from.checked_sub(1)?..to);
             }

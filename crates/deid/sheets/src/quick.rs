@@ -12,7 +12,7 @@ use memchr::{memchr, memchr_iter, memmem};
 
 use crate::error::{Fault, SheetError};
 use crate::grid::Grid;
-use crate::hidden::is_hidden;
+use crate::hidden::{LEAST_HEIGHT, is_hidden};
 use crate::parts::cell;
 use crate::value::{Shown, Value};
 
@@ -104,7 +104,7 @@ pub(crate) fn read(
                             None => return Some(Err(NotReadable::Unusual)),
                         }
                     }
-                    if is_hidden(tag.attribute(b"hidden"), tag.attribute(b"ht")) {
+                    if is_hidden(tag.attribute(b"hidden"), tag.attribute(b"ht"), LEAST_HEIGHT) {
                         grid.hidden.hide_row(row);
                     }
                     if tag.closed {

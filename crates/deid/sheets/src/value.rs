@@ -30,6 +30,10 @@ pub(crate) struct Shown {
     digits: u8,
     /// Whether a date is shown with a time of day, also at midnight.
     time: bool,
+    /// Whether numbers and dates are shown as nothing, as under `;;;`.
+    hides_numbers: bool,
+    /// The same for texts.
+    hides_text: bool,
 }
 
 impl<'a> From<&'a DataRef<'_>> for Value<'a> {
@@ -80,8 +84,56 @@ impl Shown {
             !quoted
         };
         let time = first.chars().filter(bare).any(|c| matches!(c, 'h' | 'H'));
-        Shown { digits: padding(first), time }
+
+        // The sections are for positive numbers, negative ones, zero and texts. A format that
+        // blanks only zeros is common, and hides nothing about a patient.
+        let blank = blank_sections(code);
+        let hides_numbers = !code.is_empty() && blank[0];
+        let hides_text = blank.get(3) == Some(&true);
+        Shown { digits: padding(first), time, hides_numbers, hides_text }
     }
+
+    /// Whether the format shows nothing of this value.
+    pub(crate) fn hides(self, value: &Value<'_>) -> bool {
+        match value {
+            Value::Text(_) | Value::Truth(_) => self.hides_text,
+            Value::Blank | Value::Fault(_) => false,
+            _ => self.hides_numbers,
+        }
+    }
+
+    /// Only what the format hides, without its effect on the text of a value.
+    pub(crate) fn hiding(self) -> Option<Shown> {
+        (self.hides_numbers || self.hides_text).then_some(Shown { digits: 0, time: false, ..self })
+    }
+}
+
+/// For each section of a format, whether it shows nothing. There is at least one.
+fn blank_sections(format: &str) -> Vec<bool> {
+    let mut sections = Vec::new();
+    let mut is_blank = true;
+    let mut is_quoted = false;
+    let mut rest = format.chars();
+    while let Some(c) = rest.next() {
+        match c {
+            '"' => is_quoted = !is_quoted,
+            ' ' => {}
+            _ if is_quoted => is_blank = false,
+            ';' => sections.push(std::mem::replace(&mut is_blank, true)),
+            '\\' | '*' => is_blank &= rest.next() == Some(' '),
+            // A gap as wide as the next character.
+            '_' => _ = rest.next(),
+            // A colour shows nothing. But `[h]` shows hours, and a condition such as `[=0]` leaves
+            // the other numbers to the next section.
+            '[' => {
+                is_blank &= !rest.as_str().starts_with(['h', 'm', 's', '<', '>', '=']);
+                _ = rest.find(|c| *c == ']');
+            }
+            _ => is_blank = false,
+        }
+    }
+    sections.push(is_blank);
+    sections
 }
 
 /// The number of digits in a format of zeros and literals, such as `00000-0000`; otherwise 0.

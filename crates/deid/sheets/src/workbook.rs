@@ -314,7 +314,9 @@ fn end_of(range: &str) -> Option<(u32, u32)> {
 fn of_range(range: &Range<Data>, mut grid: Grid) -> Result<Option<SpooledTable>, SheetError> {
     let (top, left) = range.start().unwrap_or_default();
     for (row, column, data) in range.used_cells() {
-        grid.cell((top + row as u32, left + column as u32), &Value::from(data), Shown::default())?;
+        let place = (top + row as u32, left + column as u32);
+        let shown = grid.hidden.cells.get(&place).copied().unwrap_or_default();
+        grid.cell(place, &Value::from(data), shown)?;
     }
     grid.finish()
 }

@@ -172,6 +172,72 @@ fn excel_hides_by_a_flag_or_by_no_size() {
 }
 
 #[test]
+fn excel_hides_what_is_too_small_to_read() {
+    let cells = "<c><v>1</v></c>".repeat(3);
+    let rows = ["", "ht='0.5'", "ht='8'"].map(|height| format!("<row {height}>{cells}</row>"));
+    let rows = rows.concat();
+    let columns = "<col min='2' max='2' width='0.05'/><col min='3' max='3' width='2'/>";
+    for before in ["", "<!-- -->"] {
+        let sheet = format!("<cols>{columns}</cols><sheetData>{before}{rows}</sheetData>");
+        assert_eq!(hidden(&excel_with(&sheet)), (vec![1], "B".into()));
+    }
+}
+
+/// A workbook whose cell B2 and whole third row have a number format.
+fn excel_formatted(format: &str, before: &str) -> Vec<u8> {
+    let row = |styles: [u8; 3]| {
+        let cells = styles.map(|style| format!(r#"<c s="{style}"><v>1</v></c>"#));
+        format!("<row>{}</row>", cells.concat())
+    };
+    let rows = [[0, 0, 0], [0, 1, 0], [1, 1, 1], [0, 0, 0]].map(row).concat();
+    let mut parts = excel();
+    for (name, content) in &mut parts {
+        if name.ends_with("sheet1.xml") {
+            *content =
+                format!("<worksheet><sheetData>{before}{rows}</sheetData></worksheet>").into();
+        } else if name.ends_with("styles.xml") {
+            *content = String::from_utf8_lossy(content).replace(r"yyyy\-mm\-dd", format).into();
+        }
+    }
+    packed(&parts)
+}
+
+#[test]
+fn excel_hides_by_a_format_that_shows_nothing() {
+    for before in ["", "<!-- -->"] {
+        for format in [";;;", ";;", "[Red];;;@"] {
+            assert_eq!(hidden(&excel_formatted(format, before)), (vec![2], "B".into()), "{format}");
+        }
+        for format in ["0;-0;;@", "[=0];General", "0.0", "General"] {
+            assert_eq!(hidden(&excel_formatted(format, before)), (vec![], String::new()));
+        }
+    }
+}
+
+#[test]
+fn old_excel_hides_by_a_format_that_shows_nothing() {
+    // Only the dates of the workbook have this format.
+    let mut book = XLS.to_vec();
+    let at = book.windows(10).position(|bytes| bytes == b"YYYY-MM-DD").unwrap();
+    book[at..at + 10].copy_from_slice(b";;;       ");
+    assert_eq!(hidden(&book), (vec![], "B".into()));
+}
+
+#[test]
+fn open_document_hides_what_is_too_small_to_read() {
+    let mut parts = open_document();
+    let styles = "<office:automatic-styles><style:style style:name='low'>\
+                  <style:table-row-properties style:row-height='0.02cm'/>\
+                  </style:style></office:automatic-styles><office:body>";
+    let mut content = String::from_utf8_lossy(&parts[2].1).replace("<office:body>", styles);
+    let row = "<table:table-row>";
+    let last = content.rfind(row).unwrap();
+    content.insert_str(last + row.len() - 1, " table:style-name='low'");
+    parts[2].1 = content.into();
+    assert_eq!(hidden(&packed(&parts)), (vec![4], String::new()));
+}
+
+#[test]
 fn open_document_hides_by_visibility() {
     let mut parts = open_document();
     let content = String::from_utf8(parts[2].1.clone()).unwrap();
