@@ -18,7 +18,7 @@ use medveil_fhir::model::Model;
 use medveil_identifiers::name::{self, is_eastern, is_given_name, is_western_name};
 use medveil_notes::{COMMON_WORDS, Cleaner, Scope};
 use medveil_platform::paths;
-use medveil_schema::{PSEUDONYM_LETTERS, Schema, table_name};
+use medveil_schema::{PSEUDONYM_LETTERS, Schema, before_pseudonym, split_extension, table_name};
 use medveil_words::Words;
 
 use crate::formats::recognise::ends_in;
@@ -63,6 +63,45 @@ pub(super) fn rename(
         source.rename(parts.join("/"));
     }
     sources.sort()
+}
+
+/// Whether a node registers a file under another name. Releases and audits keep a dataset's names,
+/// so messages and resources get theirs beforehand. Tables keep those that the dictionary knows,
+/// and images get new ones in each release.
+pub fn is_renamed_on_nodes(name: &str, format: Format) -> bool {
+    let (path, _) = split_extension(name);
+    format.table().is_none()
+        && !format.is_folder()
+        && path.split('/').any(|part| is_telling(part, format))
+}
+
+/// The name under which a node registers such a file. `study` is that of the dataset.
+pub fn name_on_nodes(name: &str, format: Format, study: &Study) -> String {
+    let key = study.prf(&["file-names"]);
+    let (path, extension) = split_extension(name);
+    let mut parts = Vec::from_iter(path.split('/').map(str::to_owned));
+    let last = parts.len() - 1;
+    for (at, part) in parts.iter_mut().enumerate().filter(|(_, part)| is_telling(part, format)) {
+        *part = pseudonym(part, if at == last { "file" } else { "folder" }, &key);
+    }
+    parts.join("/") + extension
+}
+
+fn is_telling(part: &str, format: Format) -> bool {
+    before_pseudonym(part).is_none() && could_identify(part, holds_documents(format))
+}
+
+/// Whether the path of a table with a single patient has that patient's `number`, or names a person.
+pub fn is_named_after(name: &str, number: &str) -> bool {
+    let (path, _) = split_extension(name);
+    let own = tokens(number);
+    path.split('/').any(|part| {
+        let tokens = tokens(part);
+        let words = tokens.iter().copied().filter(|token| !is_number(token) && !is_generic(token));
+        !own.is_empty() && tokens.windows(own.len()).any(|run| run == own)
+            || hidden_identifier(part).is_some()
+            || resembles_person(&Vec::from_iter(words))
+    })
 }
 
 /// Adds a note for the steward on the input of each renamed file.
@@ -124,7 +163,11 @@ pub(super) fn is_in_plan(file: &str, plan: &Plan) -> bool {
 }
 
 fn is_document(source: &Source) -> bool {
-    matches!(source.format, Format::Text | Format::Hl7 | Format::FhirJson)
+    holds_documents(source.format)
+}
+
+fn holds_documents(format: Format) -> bool {
+    matches!(format, Format::Text | Format::Hl7 | Format::FhirJson)
 }
 
 /// The generic words of a name, followed by its keyed letters.

@@ -121,7 +121,7 @@ pub use dictionary::describe_table;
 pub use discovery::{Discovery, collect_skipped, open_content};
 pub use distinct::distinct_values_in;
 pub use error::DatasetError;
-pub use file_names::is_generic_name;
+pub use file_names::{is_generic_name, is_named_after, is_renamed_on_nodes, name_on_nodes};
 pub use fingerprint::{FilePrint, Fingerprint, fingerprint};
 pub use formats::Format;
 pub use identity::files::resolved;

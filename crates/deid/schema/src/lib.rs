@@ -121,7 +121,7 @@ pub use profile::{Cells, FirstProfile, Profile};
 pub use record_pages::{Page, PageStore};
 pub use records::{PatientRecord, PatientRecords};
 pub use redcap::is_dictionary_header;
-pub use renamed::{PSEUDONYM_LETTERS, without_pseudonym};
+pub use renamed::{PSEUDONYM_LETTERS, before_pseudonym, without_pseudonym};
 pub use roles::{ColumnRoles, KnownAs, Role};
 pub use sampled::SampledColumn;
 pub use spelling::{header_family, header_key, match_headers};

@@ -33,7 +33,8 @@ pub(crate) fn restore_names(tables: &mut [Draft]) {
     }
 }
 
-fn before_pseudonym(name: &str) -> Option<&str> {
+/// The generic words of a name that ends in a pseudonym; `None` for any other name.
+pub fn before_pseudonym(name: &str) -> Option<&str> {
     let (words, tag) = name.rsplit_once('-')?;
     (tag.len() == 16 && tag.bytes().all(|byte| PSEUDONYM_LETTERS.contains(&byte))).then_some(words)
 }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use medveil_errors::Message;
 use medveil_ledger::{Digest, Slug};
-use medveil_run::{Source, has_packed_data, is_data, is_named_as_image, table_of_part};
+use medveil_run::{Format, Source, has_packed_data, is_data, is_named_as_image, is_renamed_on_nodes, table_of_part};
 use medveil_scratch::{SealedNames, Storage};
 use medveil_vault::store::{Address, Bucket, Buckets, Found, StoreError};
 use tokio::runtime::Runtime;
@@ -58,6 +58,20 @@ impl Listing {
         match self {
             Listing::Folder(sources, _) => sources.iter().any(|it| is_part(&it.name)),
             Listing::Bucket(objects) => objects.iter().any(|it| is_part(&it.name)),
+            Listing::Database(_) | Listing::Pacs(_) | Listing::Fhir(..) => false,
+        }
+    }
+
+    /// Whether it may have a file that is [renamed](is_renamed_on_nodes).
+    pub(crate) fn may_be_renamed(&self) -> bool {
+        match self {
+            Listing::Folder(sources, _) => {
+                sources.iter().any(|source| is_renamed_on_nodes(&source.name, source.format))
+            }
+            // The format of an object is not known yet, and this one has the strictest rule.
+            Listing::Bucket(objects) => {
+                objects.iter().any(|object| is_renamed_on_nodes(&object.name, Format::FhirJson))
+            }
             Listing::Database(_) | Listing::Pacs(_) | Listing::Fhir(..) => false,
         }
     }

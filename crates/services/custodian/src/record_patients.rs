@@ -6,9 +6,10 @@
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
+use medveil_run::is_named_after;
 use medveil_schema::Column;
 
-use crate::layout::{SchemaFile, parents};
+use crate::layout::{Layout, SchemaFile, parents};
 use crate::reason::Reason;
 use crate::source::Dataset;
 
@@ -87,6 +88,26 @@ impl RecordPatients {
     pub(crate) fn distinct_in(&self, file: usize) -> Vec<Option<String>> {
         let patients: BTreeSet<_> = self.runs(file).map(|(_, patient)| patient).collect();
         patients.into_iter().map(|patient| patient.map(str::to_owned)).collect()
+    }
+
+    /// Refuses tables that are named after their only patient, since a release has their names.
+    pub(crate) fn check_table_names(&self, schema: &[SchemaFile]) -> Result<(), Reason> {
+        let is_personal = |(at, file): &(usize, &SchemaFile)| {
+            let mut patients = self.runs(*at).filter_map(|(_, patient)| patient);
+            file.layout().is_some_and(Layout::is_table)
+                && patients.next().is_some_and(|first| {
+                    patients.all(|other| other == first) && is_named_after(&file.path, first)
+                })
+        };
+        match schema.iter().enumerate().filter(is_personal).count() {
+            0 => Ok(()),
+            count => Err(Reason::Source {
+                fault: format!(
+                    "tables that are named after their patient: {count}; a release would show \
+                     these names, so put the rows of all patients into one table"
+                ),
+            }),
+        }
     }
 
     /// [`distinct_in`](Self::distinct_in) for all files.

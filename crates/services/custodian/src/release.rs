@@ -327,6 +327,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let Checked { amendments, open_questions, identifiers, emptied_durations } =
             self.amend((progress.request, version), source, &mut dataset, plan)?;
         let patients = RecordPatients::read(&dataset, &settings.patient)?;
+        patients.check_table_names(&dataset.schema)?;
         let list = self.known_list(id, version)?;
         let known = list.as_ref().map(|list| list.text().to_owned());
         let keys = self.release_keys(progress.request, progress.dataset)?.knowing(list);

@@ -264,7 +264,8 @@ fn read_whole(
         return Err(Reason::Source { fault: format!("{}; {ADVICE}", fault.details) }.into());
     }
     let dictionary = &crate::confirmed_schema::read_dictionary(&settings.plans, dataset.label)?;
-    let converted = Conversion { dataset, input: &input, sources, dictionary, scratch }.all()?;
+    // The steward must be able to find a faulty file, so all keep their names.
+    let converted = Conversion { dataset, input: &input, sources, dictionary, naming: None, scratch }.all()?;
     let input = converted.as_ref().map_or(input, |converted| converted.path().to_owned());
     let (inputs, job) = (std::slice::from_ref(&input), reading(&input, settings)?);
     // The leaves are discarded, so any key will do.
@@ -280,6 +281,7 @@ fn read_whole(
     check_whole_files(folder, &schema)?;
     let source = Dataset::read(folder, &schema)?;
     let of_records = RecordPatients::read(&source, &patient)?;
+    of_records.check_table_names(&source.schema)?;
     let ids = of_records.by_file();
     let without_patient = |at: usize| {
         let runs = of_records.runs(at).filter(|(_, id)| id.is_none());

@@ -26,7 +26,7 @@ use crate::classes::corrections::Corrections;
 use crate::common_model;
 use crate::comparison::same_bytes;
 use crate::confirmed_schema::read_dictionary;
-use crate::conversion::{Conversion, is_partition};
+use crate::conversion::{Conversion, has_telling_name};
 use crate::copies;
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -130,13 +130,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let corrections = Corrections::read(&self.settings.plans, label)?;
         self.adopt_issuer((id, label), corrections.issuer())?;
         let listing = self.live_sources.listing(settings, &self.settings.buckets)?;
-        // The mark makes a source that was listed before parts were joined count as changed.
+        // The marks make a source count as changed that was listed before parts were joined, or
+        // before files were renamed.
         let mark = if listing.has_parts() { " joined" } else { "" };
+        let renamed = if listing.may_be_renamed() { " renamed" } else { "" };
         let mapping = common_model::load(&self.settings.plans, label)?;
         // So does this one for a source that was mapped before its numbers were indexed.
         let mapped = mapping.as_ref().map(|mapping| mapping.stamp() + " numbers");
         let stamps = corrections.stamp() + &mapped.unwrap_or_default();
-        let listed = listing.to_text() + mark + &stamps;
+        let listed = listing.to_text() + mark + renamed + &stamps;
         let version = registered.as_ref().map_or(0, |registered| registered.version);
         let known = self.store.source(label)?;
         if copied == version && version > 0 && known == Some((listed.clone(), None)) {
@@ -154,8 +156,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let source = (listing, mapping.as_ref());
         let mut updated = self.update_versions(id, settings, source, registered, accepted);
         if matches!(updated, Ok(None)) {
-            let joined = self.join_partitions(id, settings);
-            let classified = joined.and_then(|()| self.reclassify(id, settings, &corrections));
+            let hidden = self.hide_names(id, settings);
+            let classified = hidden.and_then(|()| self.reclassify(id, settings, &corrections));
             updated = classified.and_then(|()| self.state_shares(id, label)).map(|()| None);
         }
         remove(&arriving)?;
@@ -265,11 +267,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
         let scratch = &self.settings.folder.clone();
         let dictionary = &read_dictionary(&self.settings.plans, settings.label)?;
+        let (_, study) = self.dataset(id)?;
+        let naming = Some(&study);
         let (tables, mapped);
         if let Some(mapping) = mapping {
             // The mapped tables are new, so the source itself must show that its export has ended.
             let original =
-                Conversion { dataset: settings, input, sources: &sources, dictionary, scratch };
+                Conversion { dataset: settings, input, sources: &sources, dictionary, naming, scratch };
             let listed = live_source::sources_text(&sources);
             let check = || base.as_ref().map_or(Ok(()), |_| self.check_quiet(&original, &listed));
             check()?;
@@ -280,7 +284,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             (input, sources) = (tables.path(), live(tables.path())?);
         }
         let source =
-            &Conversion { dataset: settings, input, sources: &sources, dictionary, scratch };
+            &Conversion { dataset: settings, input, sources: &sources, dictionary, naming, scratch };
         let Some(registered) = registered else {
             self.copy_converted(source, source.all()?.as_ref(), 1, None)?;
             return self.register(id, settings, 1).map(|()| None);
@@ -373,9 +377,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.register(id, &DatasetSettings { level, ..source.dataset.clone() }, version)
     }
 
-    /// Registers the latest copy again, converted, if it still has partition folders. A release
-    /// would show their names.
-    fn join_partitions(
+    /// Registers the latest copy again, converted, if a release would show names that could
+    /// identify: those of partition folders, or of patients' own files.
+    fn hide_names(
         &mut self,
         id: DatasetId,
         settings: &DatasetSettings,
@@ -384,7 +388,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Ok(());
         };
         let files = SchemaFile::parse(&schema).unwrap_or_default();
-        if !files.iter().any(|file| is_partition(&file.path)) {
+        if !files.iter().any(has_telling_name) {
             return Ok(());
         }
         let (copy, scratch) = (self.copy(settings, version), &self.settings.folder.clone());
@@ -393,6 +397,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             input: &copy,
             sources: &live(&copy)?,
             dictionary: &Default::default(),
+            naming: Some(&self.dataset(id)?.1),
             scratch,
         };
         let Some(converted) = source.all()? else { return Ok(()) };

@@ -172,9 +172,11 @@ fn parquet_and_bundles_are_released_fetched_challenged_and_caught_when_they_were
     let column = |name: &str| table.column_by_name(name).unwrap();
     assert!(column("name").as_string::<i32>().iter().flatten().all(|name| !name.contains("王某")));
     assert_eq!(column("glucose").as_primitive::<Float64Type>().len() as u32, 2 * PATIENTS);
-    for number in 1..=PATIENTS {
-        let bundle: Value =
-            serde_json::from_str(&home.text(&format!("own/bundles/{number}.json"))).unwrap();
+    let bundles = Vec::from_iter(home.path("own/bundles").read_dir().unwrap());
+    assert_eq!(bundles.len(), PATIENTS as usize);
+    for file in bundles {
+        let text = std::fs::read_to_string(file.unwrap().path()).unwrap();
+        let bundle: Value = serde_json::from_str(&text).unwrap();
         assert_eq!(
             (&bundle["resourceType"], bundle["entry"].as_array().unwrap().len()),
             (&"Bundle".into(), 3)

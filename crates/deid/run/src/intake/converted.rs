@@ -2,7 +2,7 @@
 //!
 //! A registered dataset is hashed, released and audited file by file, by stored types. So a table
 //! in parts, a table with a stated layout, or a Parquet file that would be misread that way, is
-//! first written as one plain file.
+//! first written as one plain file. A file whose name could identify a person gets another one.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -18,6 +18,7 @@ use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_deid_core::csv::write::write_field;
 use medveil_deid_core::error::Trouble;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::study::Study;
 use medveil_platform::private::TempFolder;
 use medveil_schema::Schema;
 use medveil_scratch::{Storage, stored_path};
@@ -26,6 +27,7 @@ use medveil_table::ParquetTable;
 use super::entry::InputFile;
 use super::parts::names::table_of_part;
 use super::{parts, table_logs};
+use crate::file_names::{is_renamed_on_nodes, name_on_nodes};
 #[cfg(not(unix))]
 use crate::formats::images::link;
 use crate::formats::{Format, MAX_RECORD};
@@ -42,7 +44,8 @@ pub struct Converted {
 impl Converted {
     /// Converts the tables of `inputs`, apart from those in `except`, into a new folder in
     /// `scratch`. Returns `None` if no table needs it. `label` names an input that is itself a
-    /// table.
+    /// table. With the dataset's study in `naming`, files are also
+    /// [renamed](crate::is_renamed_on_nodes).
     ///
     /// # Errors
     /// An input is unreadable, a part is missing, or parts have different columns.
@@ -50,10 +53,12 @@ impl Converted {
         inputs: &[PathBuf],
         (label, dictionary): (&str, &Schema),
         except: &BTreeSet<String>,
+        naming: Option<&Study>,
         scratch: &Path,
     ) -> Result<Option<Converted>, SourceError> {
         let (mut all, mut tables) = (Sources::default(), BTreeSet::new());
         let mut links = Vec::new();
+        let mut has_renamed = false;
         let layouts = &Layouts::new(dictionary);
         for input in inputs {
             let found = discover_plain(std::slice::from_ref(input))?;
@@ -77,13 +82,20 @@ impl Converted {
                     None if source.format.is_folder() => links.extend(
                         source.images().iter().map(|it| (it.path.clone(), it.name.clone())),
                     ),
+                    None if let Some(study) = naming
+                        && is_renamed_on_nodes(&source.name, source.format) =>
+                    {
+                        has_renamed = true;
+                        let name = name_on_nodes(&source.name, source.format, study);
+                        links.push((source.path, name));
+                    }
                     None => links.push((source.path, source.name)),
                 }
                 tables.extend(table);
             }
             all.files.extend(join(input, table_name(label), entries, found.skipped, layouts)?);
         }
-        if tables.is_empty() {
+        if tables.is_empty() && !has_renamed {
             return Ok(None);
         }
         all.sort()?;

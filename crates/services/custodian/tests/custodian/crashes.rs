@@ -74,7 +74,7 @@ fn end(world: &World) -> (Vec<(&'static str, usize)>, Vec<String>) {
     (counts, facts)
 }
 
-fn walk(folder: &std::path::Path) -> Vec<String> {
+pub fn walk(folder: &std::path::Path) -> Vec<String> {
     let mut names = Vec::new();
     let mut open = vec![folder.to_owned()];
     while let Some(at) = open.pop() {

@@ -1,5 +1,6 @@
 //! A patient whom a rule drops from the table of patients leaves in no file.
 
+use crate::file_names::registered_name;
 use crate::images::passes;
 use crate::models::{release, secret_shifts};
 use crate::world::*;
@@ -27,7 +28,7 @@ fn the_file_of_a_dropped_patient_stays_behind_and_the_audit_passes() {
     let request = release(&world);
 
     let folder = world.release_folder(request, 1);
-    let is_released = |number: &u8| folder.join(bundle(*number).0).exists();
+    let is_released = |number: &u8| folder.join(registered_name(&bundle(*number).0)).exists();
     assert_eq!(Vec::from_iter((1..=PATIENTS).filter(is_released)), Vec::from_iter(2..=PATIENTS));
     passes(&world, request, PATIENTS.into());
 }

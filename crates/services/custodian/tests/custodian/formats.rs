@@ -15,6 +15,7 @@ use medveil_table::{ParquetRecords, parquet_record};
 
 use crate::challenge::*;
 use crate::cheat::cheated;
+use crate::file_names::registered_name;
 use crate::world::*;
 
 /// The cells of each record in a released Parquet file.
@@ -310,7 +311,7 @@ fn bundles_of_patients_who_consent_are_released_whole_and_audited() {
     let folder = world.release_folder(request, 1);
     for number in 1..=40 {
         let (name, _) = bundle(number);
-        let released = std::fs::read_to_string(folder.join(name));
+        let released = std::fs::read_to_string(folder.join(registered_name(&name)));
         assert_eq!(released.is_ok(), number <= 30);
         let Ok(released) = released else { continue };
         let resource: serde_json::Value = serde_json::from_str(&released).unwrap();
@@ -331,7 +332,9 @@ fn bundles_of_patients_who_consent_are_released_whole_and_audited() {
     let registered = world.chain().latest::<Dataset>(&world.dataset).unwrap();
     let posted = world.posted(request).unwrap();
     assert_eq!((registered.version, posted.version, posted.value.figures.records), (2, 2, 29));
-    assert!(!world.release_folder(request, 2).join(bundle(3).0).exists());
+    let folder = world.release_folder(request, 2);
+    let is_released = |number| folder.join(registered_name(&bundle(number).0)).exists();
+    assert!(is_released(2) && !is_released(3));
 }
 
 #[test]
@@ -343,7 +346,7 @@ fn a_value_that_was_edited_in_a_bundle_is_caught() {
     let hook = move |point| {
         if point == Point::Picked {
             for number in 1..=30 {
-                let path = stored_path(&copies.join(bundle(number).0)).into_owned();
+                let path = stored_path(&copies.join(registered_name(&bundle(number).0))).into_owned();
                 let text = String::from_utf8(medveil_scratch::read(&path).unwrap()).unwrap();
                 std::fs::write(&path, text.replace("\"final\"", "\"amended\"")).unwrap();
             }
@@ -361,14 +364,14 @@ fn a_bundle_of_several_patients_is_named_and_not_registered() {
         &format!("Patient/{}", patient(2)),
         1,
     );
-    let world = World::new(1).holding([("all.json".to_owned(), text)], FHIR);
+    let world = World::new(1).holding([("bundle.json".to_owned(), text)], FHIR);
     let turn = world.keeper().turn().unwrap();
     assert_eq!(turn.faulty, [(world.dataset, "custodian.source".to_owned())]);
     assert!(world.chain().latest::<Dataset>(&world.dataset).is_none());
     let fault =
         world.keeper().store().source(Slug::new(LABEL).unwrap()).unwrap().unwrap().1.unwrap();
     assert!(
-        fault.contains("all.json: a Bundle of several patients") && !fault.contains("P00"),
+        fault.contains("bundle.json: a Bundle of several patients") && !fault.contains("P00"),
         "{fault}"
     );
 }

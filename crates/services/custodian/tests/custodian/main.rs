@@ -28,6 +28,7 @@ mod dropped_patients;
 mod exports;
 mod fhir_server;
 mod figures;
+mod file_names;
 mod formats;
 mod front_desk;
 mod holders;

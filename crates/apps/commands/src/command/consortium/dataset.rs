@@ -274,6 +274,7 @@ fn read(
         inputs,
         (label.as_str(), &Default::default()),
         &BTreeSet::new(),
+        Some(study),
         &std::env::temp_dir(),
     )?;
     let folder = converted.as_ref().map(|converted| [converted.path().to_owned()]);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::receipt::Receipt;
 use medveil_enclave::Table;
-use medveil_schema::{self as schema, PSEUDONYM_LETTERS, Schema, split_extension};
+use medveil_schema::{self as schema, Schema, before_pseudonym, split_extension};
 
 /// The study's name for each table that has come under another, by its file in the release.
 pub(super) fn find(
@@ -42,9 +42,7 @@ fn continues(old: &Table, new: &schema::Table, dictionary: &Schema) -> bool {
 }
 
 fn has_pseudonym(file: &str) -> bool {
-    let is_tag =
-        |tag: &str| tag.len() == 16 && tag.bytes().all(|byte| PSEUDONYM_LETTERS.contains(&byte));
-    stem(file).split('/').any(|part| part.rsplit_once('-').is_some_and(|(_, tag)| is_tag(tag)))
+    stem(file).split('/').any(|part| before_pseudonym(part).is_some())
 }
 
 /// A path without its extension.
