@@ -88,6 +88,7 @@ clues! {
     Sibling, 80, "its numbered siblings have this kind", "同组的编号列属于此种类";
     Derived, 90, "it follows from other columns of the table", "可由同表其他列推出";
     Neighbours, 10, "the other columns of the table suggest it", "同表其他列提示此种类";
+    OneAge, 75, "the rows with one value have one age", "取值相同的行年龄也相同";
     Rare, 50, "few patients share a value", "很少有患者取值相同";
     Prose, 55, "the values are sentences", "取值为成句的文字";
     Shared, 10, "many patients share each value", "每个取值为多名患者共有";
@@ -125,8 +126,9 @@ clues! {
         "列名表示某一事件，取值可能是自某个固定日期起的天数";
     OwnValues, 0, "it tells patients apart: hardly any two share a value",
         "它能区分患者：几乎没有两名患者取值相同";
-    GroupsRows, 0, "its table has no patient, and the rows with one value may be one patient's",
-        "该表未指定患者，而取值相同的行可能属于同一患者";
+    GroupsRows, 0, "its table has no patient, and the rows with one value may be one patient's; \
+        if so, name it with `--patient TABLE=COLUMN`",
+        "该表未指定患者，而取值相同的行可能属于同一患者；若是，请用 `--patient 表=列` 指定";
     DateLike, 0, "its values may be dates, or follow from dates", "取值可能是日期，或由日期推出";
     PlaceLike, 0, "nothing rules out that its values name places", "无法排除其取值是地名或地区代码";
     ProperNames, 0, "its values look like names of people or places", "取值像是人名或地名";

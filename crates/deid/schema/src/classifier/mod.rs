@@ -29,6 +29,7 @@ mod families;
 mod keeping;
 mod name_parts;
 mod neighbours;
+mod own_codes;
 mod ownership;
 mod partial_values;
 mod patients;
@@ -111,6 +112,7 @@ pub(crate) fn columns(profile: &Profile) -> (Vec<Header>, Vec<Verdict>) {
 /// Finds the keys and the patients of an extract, and assesses every column.
 pub(crate) fn relate(tables: &mut [Draft]) -> Vec<Assessment> {
     let mut ambiguous = Vec::new();
+    tables.iter_mut().for_each(own_codes::adopt);
     references::adopt_namesakes(tables);
     references::name_renamed_tables(tables);
     let keys = Keys::find(tables, |keys, tables| references::pairs(keys, tables, &mut ambiguous));

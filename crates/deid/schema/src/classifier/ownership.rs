@@ -51,6 +51,11 @@ impl RowCodes {
         RowCodes(ordinary.map(|day| day.map_or(MISSING, |day| day.month().into())).collect())
     }
 
+    /// The code of each row; `None` if its value is missing.
+    pub(super) fn to_rows(&self) -> Vec<Option<u64>> {
+        self.0.iter().map(|code| (*code != MISSING).then_some(u64::from(*code))).collect()
+    }
+
     /// Whether knowing another column removes most errors in guessing this one.
     pub(super) fn follows_from(&self, other: &RowCodes) -> bool {
         let mut pairs: Map<(u16, u16), usize> = Map::default();

@@ -68,7 +68,7 @@ pub(super) fn complete(tables: &mut [Draft], keys: &Keys) {
     }
 }
 
-fn is_open(draft: &Draft) -> bool {
+pub(super) fn is_open(draft: &Draft) -> bool {
     draft.link.is_none() && !draft.table.reference && draft.table.confirmed_by.is_none()
 }
 
@@ -123,7 +123,7 @@ fn rank(key: &Key, tables: &[Draft]) -> Option<Rank> {
 }
 
 /// Whether a column is the key of the people whom its table describes.
-fn identifies_people(draft: &Draft, at: usize) -> bool {
+pub(super) fn identifies_people(draft: &Draft, at: usize) -> bool {
     let field = &draft.fields[at];
     let has = |kinds: [Kind; 2]| {
         let fields = draft.fields.iter();

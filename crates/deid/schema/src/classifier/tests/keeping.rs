@@ -29,6 +29,26 @@ fn a_patients_own_code_is_never_proposed_for_keeping() {
     }
 }
 
+/// The proposed patient of a table without a key, which has three rows for each of 80 women.
+fn proposed_patient(code: impl Fn(usize) -> String) -> Option<String> {
+    let row = |n: usize| {
+        let woman = n / 3;
+        format!("{},{},{}", code(woman), 22 + woman * 7 % 19, 150 + woman * 5 % 23)
+    };
+    let schema = infer([profile("t", "孕妇代码,年龄,身高", 240, row)]);
+    schema.tables()[0].patient.clone()
+}
+
+#[test]
+fn a_code_whose_rows_have_one_age_is_proposed_as_the_patient() {
+    assert_eq!(proposed_patient(|woman| format!("A{woman:03}")).as_deref(), Some("孕妇代码"));
+}
+
+#[test]
+fn a_code_whose_rows_have_many_ages_is_not_the_patient() {
+    assert_eq!(proposed_patient(|woman| format!("A{:03}", woman / 5)), None);
+}
+
 #[test]
 fn a_code_that_patients_share_needs_no_answer() {
     assert_eq!(judged("arm", |patient, _| format!("T{}", patient % 4)).1, None);
