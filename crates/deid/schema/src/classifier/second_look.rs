@@ -3,6 +3,8 @@
 //! The readers know a kind by lists of words and forms, and every source has others. So values that
 //! no list knows refute no header, and values that only happen to be listed prove nothing.
 
+use std::collections::BTreeSet;
+
 use medveil_detect::{header_kind, hidden_identifier};
 use medveil_identifiers::dictionary;
 use medveil_identifiers::kind::{Class, Kind};
@@ -24,6 +26,13 @@ pub(super) fn revise(column: &Candidate<'_>, verdict: &mut Verdict) {
     }
     if let Some(((value_type, kind), clue)) = refutation(column, verdict) {
         verdict.revise(value_type, kind, &[clue]);
+    }
+    // A gene may be called `ID1` or `ZIP4`. The header remains a reason to ask.
+    if is_assigned_code(column, verdict) && has_measured_decimals(column) {
+        let named = (verdict.column.value_type, verdict.column.kind);
+        verdict.revise(ValueType::Number, None, &[Clue::Unrecognised]);
+        verdict.grounds.runner_up = Some((named, vec![Clue::HeaderHint]));
+        return;
     }
     if verdict.column.kind.is_some_and(is_identifying) {
         return;
@@ -63,6 +72,27 @@ fn refutation(column: &Candidate<'_>, verdict: &Verdict) -> Option<(Meaning, Clu
         }
         _ => None,
     }
+}
+
+/// Whether it is taken for the number of a record or an area. The patient's is never given up.
+fn is_assigned_code(column: &Candidate<'_>, verdict: &Verdict) -> bool {
+    match verdict.column.kind {
+        Some(Kind::PatientId | Kind::MedicalRecordNumber) => false,
+        Some(Kind::Postcode | Kind::DivisionCode) => true,
+        kind => is_record_number(kind) && !column.header.names_patient(),
+    }
+}
+
+/// Whether the values are numbers whose tenths take most digits. In an assigned number such as
+/// `12.1` or `3.014`, the part after the point counts from 1, and so begins with few.
+fn has_measured_decimals(column: &Candidate<'_>) -> bool {
+    let texts = column.profile.texts();
+    let tenths = texts.filter_map(|value| value.split_once(['.', ','])?.1.bytes().next());
+    let digits = BTreeSet::from_iter(tenths).len() as u64;
+    column.distinct() >= 10
+        && digits >= (column.distinct() / 2).min(8)
+        && column.has_fractions()
+        && column.within(-1e5, 1e5) >= 90
 }
 
 /// `U`, `X` and `other` are listed as sexes, but answer any other question too.

@@ -67,6 +67,20 @@ fn large_measurements_get_no_pseudonyms() {
 }
 
 #[test]
+fn measured_decimals_are_neither_keys_nor_postcodes() {
+    let level = |row: u64| format!("{:.3}", measured(row, 8000) as f64 / 1000.0);
+    for gene in ["ID1", "ZIP4"] {
+        assert_eq!(judged(gene, |_, row| level(row)), (None, Some(Clue::HeaderHint)), "{gene}");
+    }
+}
+
+#[test]
+fn a_number_with_a_counter_after_its_point_stays_a_key() {
+    let number = |patient: u64, row: u64| format!("{}.{}", patient + 100, row % 3 + 1);
+    assert_eq!(judged("ID1", number).0, Some(Kind::UniqueId));
+}
+
+#[test]
 fn a_count_of_contacts_is_neither_a_telephone_nor_a_key() {
     let count = |row: u64| if row == 7 { 1160 } else { mix(SEED, row) % 4 * (row % 30) };
     assert_eq!(judged("contact_number", |_, row| count(row).to_string()).0, None);
