@@ -223,14 +223,23 @@ impl<'a> InputTables<'a> {
             return facts.and(identifiers);
         }
 
+        let mut is_whole = true;
         for (table, source, job) in tables {
             let kept = kept_columns(table, plan);
             match source.spread() {
                 Some(spread) => {
                     spread.index(schema, table, kept, indexer).map_err(cluster::failed)?
                 }
-                None => read(source, job, &mut |block| indexer.add(table, &kept, block))?,
+                None => {
+                    is_whole &=
+                        read_whole(source, job, &mut |block| indexer.add(table, &kept, block))?;
+                }
             }
+        }
+
+        // A malformed table seems to break the links to it. Its release names the true fault.
+        if !is_whole {
+            indexer.forget_link_counts();
         }
         Ok(())
     }

@@ -15,6 +15,7 @@ use crate::common_dates::{DayCounts, has_days, may_have_rounds};
 use crate::identifiers::{Identifiers, SecretColumn};
 use crate::joins::{Join, Joins};
 use crate::lifespans::{Lifespan, Lifespans};
+use crate::link_counts::{BrokenLink, LinkCounts};
 use crate::meaning::{GroupLinks, ShiftOwners, Survey};
 use crate::model::{Column, Schema, Table};
 use crate::period::Period;
@@ -35,6 +36,8 @@ pub struct Index {
     /// Those of a whole dataset, for a run on some of its records. They replace `identifiers`.
     of_dataset: Option<Arc<Identifiers>>,
     joins: Vec<Join>,
+    /// By the file of each table with a `through` column.
+    pub(crate) link_counts: BTreeMap<String, LinkCounts>,
     /// The old patients, by hash.
     pub(crate) implied_ages: BTreeMap<u64, Lifespan>,
     /// The year of the last date of each patient who was born long ago, by hash.
@@ -189,6 +192,13 @@ impl Index {
     pub fn joins(&self) -> &[Join] {
         &self.joins
     }
+
+    /// The counts of a table's rows, if hardly any finds its patient through another table.
+    pub fn broken_link(&self, table: &Table) -> Option<BrokenLink> {
+        let owners = table.link()?.key.as_ref().and_then(|key| self.owners.get(key));
+        let has_owner = |value: u64| owners.and_then(|all| all.get(&value)?.as_ref()).is_some();
+        self.link_counts.get(&table.file)?.broken(has_owner)
+    }
 }
 
 impl Indexer {
@@ -294,6 +304,7 @@ impl Indexer {
     pub fn add_facts(&mut self, table: &Table, block: &dyn Cells) {
         let Some(patients) = self.patients(table, block) else { return };
         self.add_dates(table, block, &patients);
+        self.count_links(table, block, &patients);
         let keys = BlockKeys::new(table, block);
         if let Some(survey) = &mut self.index.survey {
             survey.add(table, block, &keys, &patients);
@@ -318,6 +329,11 @@ impl Indexer {
         if !secrets.is_empty() {
             self.index.identifiers.add_block(&secrets, &patients);
         }
+    }
+
+    /// Judges no [link](Index::broken_link) by the rows so far.
+    pub fn forget_link_counts(&mut self) {
+        self.index.link_counts.clear();
     }
 
     /// Completes the index.
@@ -372,6 +388,13 @@ impl Indexer {
         let (cells, codes) = block.dictionary(at);
         let ids = cells.into_iter().map(|cell| Arc::from(self.index.patient(table, link, cell)));
         Some(BlockPatients::new(ids.collect(), codes))
+    }
+
+    fn count_links(&mut self, table: &Table, block: &dyn Cells, patients: &BlockPatients<'_>) {
+        let Some(link) = table.link().filter(|_| table.through.is_some()) else { return };
+        let Some(at) = table.position(&link.name) else { return };
+        let counts = self.index.link_counts.entry(table.file.clone());
+        counts.or_insert_with(LinkCounts::new).add(link, &block.dictionary(at).0, patients);
     }
 
     fn add_dates(&mut self, table: &Table, block: &dyn Cells, patients: &BlockPatients<'_>) {

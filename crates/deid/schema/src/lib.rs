@@ -43,7 +43,7 @@
 //! | `standards`, `redcap`, `items` | known schemas; REDCap data dictionaries; lookup tables |
 //! | `constraints` | the keys that a database declares |
 //! | `infer`, `draft`, `keys`, `spaces` | the whole extract: declarations, keys and spaces |
-//! | `index`, `joins`, `common_dates`, `lifespans`, `period` | facts from all rows |
+//! | `index`, `joins`, `link_counts`, `common_dates`, `lifespans`, `period` | facts from all rows |
 //! | `parts` | profiles and indexes of partitions, and their merging |
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |
 //! | `journal` | results from other records, for an auditor of single ones |
@@ -75,6 +75,7 @@ mod journal;
 mod keys;
 mod layout;
 mod lifespans;
+mod link_counts;
 pub mod locator;
 mod losses;
 pub mod meaning;
@@ -112,6 +113,7 @@ pub use infer::Inference;
 pub use joins::Join;
 pub use journal::{Journal, Lookups};
 pub use layout::{CellRange, Header, Inclusion, StatedLayout};
+pub use link_counts::BrokenLink;
 pub use losses::AcceptedLoss;
 pub use model::{
     Column, DatePrecision, Schema, SchemaError, Table, ValueType, split_extension, table_name,

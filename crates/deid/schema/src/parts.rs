@@ -16,6 +16,7 @@ use crate::identifiers::FILTER_WORDS;
 use crate::items::Item;
 use crate::joins::Joins;
 use crate::lifespans::{Lifespan, Lifespans};
+use crate::link_counts::LinkCounts;
 use crate::meaning::{GroupLinks, ShiftOwners, Survey};
 use crate::period::Period;
 use crate::profile::{ColumnProfile, ROWS};
@@ -63,6 +64,7 @@ impl Profile {
 #[derive(BorshSerialize, BorshDeserialize)]
 pub struct IndexPart {
     joins: Joins,
+    link_counts: BTreeMap<String, LinkCounts>,
     days: BTreeMap<String, DayCounts>,
     identifiers: IdentifierShard,
     lifespans: Option<Lifespans>,
@@ -98,6 +100,7 @@ impl Indexer {
         let identifiers = self.index.identifiers.to_shard();
         IndexPart {
             joins: self.joins,
+            link_counts: self.index.link_counts,
             days: self.days,
             identifiers,
             lifespans: self.lifespans,
@@ -110,6 +113,9 @@ impl Indexer {
     pub fn absorb(&mut self, part: IndexPart) {
         self.joins.absorb(part.joins);
         self.links.absorb(part.links);
+        for (file, counts) in part.link_counts {
+            self.index.link_counts.entry(file).or_insert_with(LinkCounts::new).absorb(counts);
+        }
         if let Some((own, later)) = self.index.survey.as_mut().zip(part.survey) {
             own.absorb(later);
         }

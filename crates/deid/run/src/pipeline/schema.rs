@@ -57,6 +57,10 @@ impl<'a> Schema<'a> {
                 extract(&inputs, model, &findings)
             });
         let (extract, conflicts) = extracted?;
+        // A receipt's release must be repeatable, whatever its links were worth.
+        if !inputs.request.study.extract().is_some_and(|given| given.is_final()) {
+            source_dictionary::require_links(&extract)?;
+        }
         variables::follow_places(extract.schema(), &mut inputs.sources.files);
         let extract = Arc::new(extract);
         let Inputs { request, sources, record, job } = inputs;

@@ -9,6 +9,7 @@
 
 mod delivered_items;
 mod entries;
+mod links;
 mod matching;
 mod merge;
 mod standards;
@@ -25,6 +26,7 @@ use medveil_schema::{Column, Form, Schema, SchemaError, Table};
 
 use self::entries::is_closed;
 pub(crate) use self::entries::{STANDARD, blank, has_confirmations, is_blank, recover, unanswered};
+pub(crate) use self::links::require_links;
 use self::matching::{ExportedTable, file_headers, match_tables, respell};
 pub(crate) use self::matching::{headers, series, updated, with_headers};
 pub use self::merge::MergedDictionary;

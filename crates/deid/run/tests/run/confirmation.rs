@@ -450,3 +450,17 @@ fn cached_tables_give_the_same_sheet_also_after_a_file_has_changed() {
         assert_eq!(cached, fresh);
     }
 }
+
+#[test]
+fn a_confirmed_link_through_which_no_row_finds_its_patient_stops_the_run() {
+    let mut source = Source::empty();
+    let stay = |n: usize| format!("V{}", 880_000 + 13 * n);
+    source.write("visits", "visit_id,patient_id", |n| format!("{},P{}", stay(n), 40_100 + n / 2));
+    source.write("labs", "visit_id,score", |n| format!("{},{}.5", stay(n / 2), n * 11 % 17));
+    source.confirm_rest();
+
+    source.write("labs", "visit_id,score", |n| format!("{},{}.5", stay(n / 2 + 99), n * 11 % 17));
+    let error = source.release().err().expect("a refusal").to_string();
+    assert!(error.contains("0 of 30 rows find their patient through `labs.visit_id`"), "{error}");
+    assert!(!source.path("out").exists());
+}
