@@ -88,6 +88,7 @@ impl TellingColumns<'_> {
         let all = [
             (DERIVED, scores),
             ("patient-groups", emptied),
+            ("patient-groups", self.cost_of_groups()),
             (DERIVED, numbers),
             (DERIVED, dates),
             (Warning::OVERRULED, overruled),
@@ -121,6 +122,21 @@ impl TellingColumns<'_> {
             )
         });
         [derived, states, groups].into_iter().flatten().collect()
+    }
+
+    /// Names the links that stay while other columns are emptied. A join is never given up.
+    fn cost_of_groups(&self) -> Option<Words> {
+        let Words { en, zh } = self.names(|own, _| own.groups_patients())?;
+        let Words { en: lost, zh: lost_zh } =
+            self.select(&|own, _, is_emptied| is_emptied && !own.groups_patients())?;
+        Some(words!(
+            "{en}: links patients, so the risk counts the demographics of all who are linked. To \
+             meet the limit, {lost} had to go. Leaving the link out may keep them: answer `remove` \
+             for it in `medveil review`",
+            "{zh}：该列将患者相互关联，风险因此计入了所有关联患者的人口学信息；\
+             为满足上限，已删除 {lost_zh}。不发布该关联或可保留这些列：\
+             请在 `medveil review` 中对其回答 `remove`"
+        ))
     }
 
     fn states(&self) -> Option<Words> {

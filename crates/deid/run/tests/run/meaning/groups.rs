@@ -64,6 +64,19 @@ fn a_household_number_goes_before_all_ages_do() {
 }
 
 #[test]
+fn a_link_between_patients_is_named_beside_the_columns_that_it_costs() {
+    let files = [table("cases.csv", "mother_id,sex,age,wt_kg,ht_cm", 0..400, |at| {
+        let mother = if at % 4 == 0 { String::new() } else { id(at / 4 * 4) };
+        let (weight, height) = (50 + draw(at, 2, 50), 150 + draw(at, 3, 40));
+        format!("{mother},{},{},{weight},{height}", sex(at), age(at))
+    })];
+    let outcome = Hospital::new().draft("a", &files, COHORT);
+    let warning = warnings(&outcome.released, "patient-groups");
+    assert!(warning.contains("cases.mother_id: links patients"), "{warning}");
+    assert!(warning.contains("cases.wt_kg"), "{warning}");
+}
+
+#[test]
 fn a_delivered_patient_keeps_the_shift_after_moving_to_another_household() {
     let hospital = Hospital::new();
     hospital.describe_and_release("a", &members(400, |at| at / 2), COHORT, HOUSEHOLD).unwrap();
