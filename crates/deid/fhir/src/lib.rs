@@ -613,8 +613,8 @@ impl FhirExecutor {
         for (number, governed) in self.numbers.iter().zip(scratch.automaton.met()) {
             met[*number] = *governed;
         }
-        for (filter, memory) in self.filters.iter().zip(&scratch.filters) {
-            met[filter.rule] = memory.is_met();
+        for filter in &self.filters {
+            met[filter.rule] = filter.is_met();
         }
         Tally {
             written: scratch.written,

@@ -79,11 +79,9 @@ impl Filter {
         }
         Ok(())
     }
-}
 
-impl FilterScratch {
-    /// Whether the filter has found its element in any record.
+    /// Whether it has selected a resource of any record.
     pub fn is_met(&self) -> bool {
-        self.automaton.met().contains(&true)
+        self.test.has_dropped()
     }
 }

@@ -26,11 +26,14 @@ pub(super) const LOST: &str = "noise-alone";
 const RECORDS_FOR_PERSONS: &str = "records-for-persons";
 /// The code of the warning that there were records without any value.
 const EMPTY_RECORDS: &str = "empty-records";
+/// The code of the warning that a `drop-row` rule left out no record.
+const IDLE_FILTER: &str = "idle-filter";
 
 impl Warning {
     /// The codes of the warnings that every front end shows the steward, the gravest first.
     pub const ATTENTION: &[&str] = &[
         Self::UNCONFIRMED_WITHHELD,
+        IDLE_FILTER,
         Self::OVERRULED,
         Self::SUSPECT_CELLS,
         "residual",
@@ -115,6 +118,24 @@ impl Warning {
         Warning { code: "date-shift", words }
     }
 
+    /// A warning for each `drop-row` rule among the `idle` ones. It does not stop the run, since an
+    /// export may rightly have no such record.
+    pub fn idle_filters(plan: &Plan, idle: &[usize]) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        for (index, rule) in plan.filters().filter(|(index, _)| idle.contains(index)) {
+            let number = index + 1;
+            let matched = rule.matcher.to_string();
+            let words = words!(
+                "rule {number} ({matched}): `drop-row` matched nothing, and kept no record back; \
+                 check that the plan spells its column and values as the data do",
+                "规则 {number}（{matched}）：`drop-row` 未匹配任何记录，没有记录因此被剔除；\
+                 请核对方案中的列名和取值是否与数据中的写法一致"
+            );
+            warnings.push(Warning { code: IDLE_FILTER, words });
+        }
+        warnings
+    }
+
     /// Whether a person must check or decide something. The others only say what the run did.
     pub fn needs_action(&self) -> bool {
         const NOTES: &[&str] = &[
@@ -141,6 +162,7 @@ impl Warning {
             "changing-states"
                 | "date-shift"
                 | "derived-columns"
+                | IDLE_FILTER
                 | "needs"
                 | Self::NEEDS_FOLLOWED
                 | "patient-groups"

@@ -63,10 +63,16 @@ pub(crate) struct Binding {
     /// With a model, it checks kept columns in place of `watched`.
     pub(super) screen: Option<CellScreen>,
     pub(super) refusers: Refusers,
-    /// The tests that select rows, each with the column that it reads.
-    pub(super) filters: Vec<(usize, RowFilter)>,
+    pub(super) filters: Vec<ColumnFilter>,
     /// The run's patient index, with the kind of the numbers that this table has for its patients.
     index: Option<(Arc<PatientIndex>, Option<Kind>)>,
+}
+
+/// A rule that selects rows, with the column that it reads.
+pub(super) struct ColumnFilter {
+    pub(super) rule: usize,
+    column: usize,
+    test: RowFilter,
 }
 
 /// Kinds of columns that name the patient, the best first.
@@ -353,16 +359,22 @@ impl Binding {
     /// The rows of a block that `drop-row` rules leave out. A row may be listed twice.
     pub(super) fn unselected_rows(&self, rows: &ColumnBlock) -> Vec<usize> {
         let mut unselected = rows.unselected.clone();
-        for (at, filter) in &self.filters {
-            let Some(column) = rows.columns.get(*at) else { continue };
-            unselected.extend(column.rows_where(&mut |cell| filter.drops(cell)));
+        for filter in &self.filters {
+            let Some(column) = rows.columns.get(filter.column) else { continue };
+            unselected.extend(column.rows_where(&mut |cell| filter.test.drops(cell)));
         }
         unselected
     }
 
+    /// The `drop-row` rules that have left out a row so far.
+    pub(super) fn selecting_rules(&self) -> Vec<usize> {
+        let used = self.filters.iter().filter(|filter| filter.test.has_dropped());
+        used.map(|filter| filter.rule).collect()
+    }
+
     /// Whether the values of a column may drop records.
     pub(super) fn drops_records(&self, plan: &Plan, column: usize) -> bool {
-        self.filters.iter().any(|(at, _)| *at == column)
+        self.filters.iter().any(|filter| filter.column == column)
             || self.columns[column].rule.is_some_and(|rule| plan.rules[rule].action.drops_records())
     }
 
@@ -418,16 +430,19 @@ fn filters(
     study: &Study,
     file: &str,
     findings: &[ColumnFinding],
-) -> Result<Vec<(usize, RowFilter)>, TableError> {
+) -> Result<Vec<ColumnFilter>, TableError> {
     let mut filters = Vec::new();
     for (at, ColumnFinding { name, kind, .. }) in findings.iter().enumerate() {
-        for rule in plan.filters_in_table(file, name, *kind) {
+        for (index, rule) in plan.filters() {
+            if !rule.matcher.matches_in_table(file, name, *kind) {
+                continue;
+            }
             let site = Site { study, kind: *kind, label: name };
-            let filter = RowFilter::new(&*rule.action, &site).map_err(|error| {
+            let test = RowFilter::new(&*rule.action, &site).map_err(|error| {
                 let trouble = Trouble::Action { action: rule.action.method().name, error };
                 TableError::at_column(at + 1, name, trouble)
             })?;
-            filters.push((at, filter));
+            filters.push(ColumnFilter { rule: index, column: at, test });
         }
     }
     Ok(filters)

@@ -27,6 +27,8 @@ pub struct TableOutcome {
     /// The numbers of the dropped records in the file, from 0. They are listed only if the column
     /// kinds were settled before the run.
     pub dropped_records: Vec<u64>,
+    /// The indexes of the `drop-row` rules that left out a record.
+    pub selecting_rules: Vec<usize>,
     /// Risk and utility.
     pub assessment: Assessment,
     /// The patients or visits whose only record in this table was left out by the plan, as

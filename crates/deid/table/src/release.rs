@@ -313,6 +313,7 @@ impl TableTotals<'_> {
         Ok(TableOutcome {
             format,
             patients: patient_columns(&binding),
+            selecting_rules: binding.selecting_rules(),
             columns: binding.columns.into_iter().zip(self.counts).collect(),
             refused: self.refused,
             input: Side::new(&self.tree, self.records, bytes),

@@ -539,6 +539,8 @@ fn urgent(report: &Report, console: &Console) -> Vec<String> {
 fn idle_rules(rules: &[usize], plan: &Plan, console: &Console) {
     const FEW: usize = 8;
     let mut rules = rules.to_vec();
+    // A rule that selects rows is among the warnings.
+    rules.retain(|rule| !plan.rules[*rule].selects());
     if rules.len() > FEW {
         rules.retain(|rule| matches!(plan.rules[*rule].matcher, Match::Column(_)));
     }

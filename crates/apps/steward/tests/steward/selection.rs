@@ -60,6 +60,21 @@ fn a_removed_column_selects_rows_from_anywhere_in_the_plan() {
 }
 
 #[test]
+fn a_filter_that_matches_no_row_must_be_checked_before_signing() {
+    for (value, is_idle) in [("positive", true), ("yes", false)] {
+        let home = export();
+        let plan = home.ok(&["plan", "show", "hipaa-safe-harbor"]).stdout;
+        home.write("own.toml", plan + &filter("tester", value));
+        let said = confirm_and_release(&home, "own.toml", "--set patients.tester=remove").all();
+        let said = Vec::from_iter(said.split_whitespace()).join(" ");
+        let report = std::fs::read_to_string(home.path("out.steward.html")).unwrap();
+
+        assert_eq!(said.contains("`drop-row` matched nothing"), is_idle, "{said}");
+        assert_eq!(report.contains("kept no record back"), is_idle);
+    }
+}
+
+#[test]
 fn patients_known_by_their_email_get_pseudonyms() {
     let home = Home::new();
     std::fs::create_dir(home.path("raw")).unwrap();

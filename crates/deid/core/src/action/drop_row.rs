@@ -4,6 +4,8 @@
 //! that it reads. Each format asks its [`RowFilter`]s first, and then applies the other rules.
 
 use std::borrow::Cow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -73,6 +75,8 @@ impl Action for DropRow {
 #[derive(Clone, Debug)]
 pub struct RowFilter {
     meanings: Vec<String>,
+    /// Shared by the threads of a run.
+    has_dropped: Arc<AtomicBool>,
 }
 
 impl RowFilter {
@@ -84,14 +88,23 @@ impl RowFilter {
         let DropRow { values } = super::parameters(action.parameters())?;
         crate::identity::inline::check(site, values.iter().map(String::as_str))?;
         let meanings = values.iter().map(|value| meaning_of(value).into_owned()).collect();
-        Ok(RowFilter { meanings })
+        Ok(RowFilter { meanings, has_dropped: Arc::default() })
     }
 
     /// Whether a record with this value stays behind.
     pub fn drops(&self, value: &str) -> bool {
         let meaning = meaning_of(value);
-        !value.is_empty()
-            && (self.meanings.is_empty() || self.meanings.iter().any(|listed| *listed == meaning))
+        let drops = !value.is_empty()
+            && (self.meanings.is_empty() || self.meanings.iter().any(|listed| *listed == meaning));
+        if drops && !self.has_dropped() {
+            self.has_dropped.store(true, Ordering::Relaxed);
+        }
+        drops
+    }
+
+    /// Whether any value has met the test. If none has, the rule may be misspelt.
+    pub fn has_dropped(&self) -> bool {
+        self.has_dropped.load(Ordering::Relaxed)
     }
 }
 

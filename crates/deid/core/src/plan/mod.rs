@@ -213,7 +213,7 @@ pub enum Match {
 
 impl Match {
     /// Like [`Match::matches_column`], with a pattern that names the column as `table.column`.
-    fn matches_in_table(&self, file: &str, name: &str, kind: Option<Kind>) -> bool {
+    pub fn matches_in_table(&self, file: &str, name: &str, kind: Option<Kind>) -> bool {
         let table = medveil_schema::table_name(file);
         let qualified = match self {
             Match::Column(pattern) if !table.is_empty() => pattern.strip_prefix(table),
@@ -517,7 +517,8 @@ impl Plan {
     /// The rules that matched nothing in a run, by index. Only rules for formats in the run count.
     /// `columns` has the columns of all tables. The others have one entry for each rule, which is
     /// true if the rule decided about something: `elements` for FHIR, `fields` for HL7 v2 messages,
-    /// `attributes` for images.
+    /// `attributes` for images. A rule that selects rows needs more than its column, so it is
+    /// listed here whatever the columns are.
     pub fn idle_rules(
         &self,
         columns: &[(String, Option<Kind>)],
@@ -531,8 +532,10 @@ impl Plan {
             matcher @ (Match::Column(_) | Match::Kind(_)) => {
                 let has_kinds =
                     (fields.is_some() || attributes.is_some()) && matches!(matcher, Match::Kind(_));
+                let has_column =
+                    columns.iter().any(|(name, kind)| matcher.matches_column(name, *kind));
                 (!columns.is_empty() || has_kinds)
-                    && !columns.iter().any(|(name, kind)| matcher.matches_column(name, *kind))
+                    && (!has_column || self.rules[*at].selects())
                     && !met(fields, *at)
                     && !met(attributes, *at)
             }

@@ -54,7 +54,7 @@ impl Selection {
         Ok(Selection(filters))
     }
 
-    /// Whether an image stays behind. It marks the rules that found their attribute in `met`.
+    /// Whether an image stays behind. It marks the rules that selected it in `met`.
     pub fn drops(
         &self,
         source: &[u8],
@@ -131,14 +131,15 @@ impl Search<'_> {
             if !self.matches(filter, element.tag, siblings) {
                 continue;
             }
-            self.met[filter.rule] = true;
 
             // A plan may write a date or an age as the file does, or as actions read it.
             let text = self.text(element, end);
-            is_dropped |= text.split('\\').map(|part| part.trim_matches([' ', '\0'])).any(|part| {
+            let drops = text.split('\\').map(|part| part.trim_matches([' ', '\0'])).any(|part| {
                 filter.test.drops(part)
                     || spell(element.vr, part).is_some_and(|spelt| filter.test.drops(&spelt))
             });
+            self.met[filter.rule] |= drops;
+            is_dropped |= drops;
         }
         is_dropped
     }

@@ -104,9 +104,9 @@ impl Walk<'_, '_> {
         let text = escape::read(raw, &self.separators, self.message.letters);
         let text = text.unwrap_or_else(|| String::from_utf8_lossy(raw));
         for (rule, filter) in &self.executor.rules.filters[usize::from(filters)] {
-            self.scratch.tally.met[*rule] = true;
             // Two quotes state that a value was deleted.
             if raw != b"\"\"" && filter.drops(text.trim()) {
+                self.scratch.tally.met[*rule] = true;
                 return Err(Stop::Dropped);
             }
         }

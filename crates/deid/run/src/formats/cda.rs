@@ -107,7 +107,8 @@ impl CdaDocuments {
         })
     }
 
-    pub(super) fn finish(self, met: Vec<bool>) -> FormatPatients {
+    pub(super) fn finish(self, mut met: Vec<bool>) -> FormatPatients {
+        self.rules.filters.mark_used(&mut met);
         let assessment = Assessment { identified: self.identified, ..self.patients.finish() };
         FormatPatients { name: "cda patients", path: PATIENT, format: FORMAT, assessment, met }
     }

@@ -29,7 +29,7 @@ use crate::request::Request;
 /// The first rule for each kind.
 pub(super) struct CdaRules {
     by_kind: BTreeMap<Kind, BoundRule>,
-    filters: KindFilters,
+    pub(super) filters: KindFilters,
     /// The rule for places, bound to the one element in which `Washington` is no town.
     state: Option<BoundRule>,
     /// Whether ages are recoded with their dates.

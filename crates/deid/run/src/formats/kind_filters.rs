@@ -8,12 +8,13 @@ use medveil_deid_core::plan::Match;
 use crate::error::DatasetError;
 use crate::request::Request;
 
-pub(super) struct KindFilters(Vec<(Kind, RowFilter)>);
+/// Each test with the index of its rule, and the kind that it reads.
+pub(super) struct KindFilters(Vec<(usize, Kind, RowFilter)>);
 
 impl KindFilters {
     pub(super) fn new(request: &Request<'_>) -> Result<KindFilters, DatasetError> {
         let mut filters = Vec::new();
-        for (_, rule) in request.plan.filters() {
+        for (index, rule) in request.plan.filters() {
             let Match::Kind(kind) = rule.matcher else { continue };
             let site = Site { study: request.study, kind: Some(kind), label: kind.name() };
             let filter = RowFilter::new(&*rule.action, &site).map_err(|error| {
@@ -23,7 +24,7 @@ impl KindFilters {
                     error: TableError::new(trouble),
                 }
             })?;
-            filters.push((kind, filter));
+            filters.push((index, kind, filter));
         }
         Ok(KindFilters(filters))
     }
@@ -34,6 +35,13 @@ impl KindFilters {
 
     /// Whether a document with this value stays behind.
     pub(super) fn drops(&self, kind: Kind, value: &str) -> bool {
-        self.0.iter().any(|(own, filter)| *own == kind && filter.drops(value))
+        self.0.iter().any(|(_, own, filter)| *own == kind && filter.drops(value))
+    }
+
+    /// Marks the rules that have selected a document.
+    pub(super) fn mark_used(&self, met: &mut [bool]) {
+        for (rule, _, filter) in &self.0 {
+            met[*rule] |= filter.has_dropped();
+        }
     }
 }

@@ -318,7 +318,8 @@ impl RecordFormat for TextRun {
             .collect()
     }
 
-    fn finish(self: Box<Self>) -> FormatPatients {
+    fn finish(mut self: Box<Self>) -> FormatPatients {
+        self.filters.mark_used(&mut self.met);
         if let Some(documents) = self.cda {
             return documents.finish(self.met);
         }

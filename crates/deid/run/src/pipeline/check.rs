@@ -6,7 +6,7 @@ use medveil_deid_core::assess::{Assessment, Earlier, Joined, Measurement, requir
 use medveil_deid_core::delivery::Delivered;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::{Coded, Message};
-use medveil_report::{FileReport, Report, Verdict, unmet_needs};
+use medveil_report::{FileReport, Report, Verdict, Warning, unmet_needs};
 use medveil_schema::Table;
 use medveil_table::LocalRecoding;
 use medveil_words::Words;
@@ -50,6 +50,7 @@ impl<'a> Check<'a> {
         if let Some(first) = reports.first_mut() {
             first.warnings.extend(telling.warnings());
             first.warnings.extend(release.succession.scope(request));
+            first.warnings.extend(Warning::idle_filters(request.plan, &details.unused_rules));
         }
         let report = new_report(request, reports, &details.unused_rules);
         let ComparisonResult { loss, linked, mut earlier } =

@@ -322,6 +322,7 @@ impl<'a> ReleaseWriter<'a> {
             self.columns.insert((column.finding.name.clone(), column.finding.kind));
             self.used_rules.extend(column.rule);
         }
+        self.used_rules.extend(take(&mut outcome.selecting_rules));
         // What stays behind needs attention until a person has answered for it.
         let advice = source.advice_on_hidden();
         let (hidden, settled) = match advice {

@@ -142,7 +142,10 @@ impl Spread {
         }
         let patients = patient_columns(&binding);
         let is_followed = ties.is_some() && patients.is_some();
+        // The partitions tell how many records they dropped, but not by which rule.
+        let filters = binding.filters.iter().filter(|_| sums.released < records);
         Ok(TableOutcome {
+            selecting_rules: filters.map(|filter| filter.rule).collect(),
             format: run::receipt_format(IN_PARTS, &head),
             columns: binding.columns.into_iter().zip(sums.counts).collect(),
             refused: sums.refused,
