@@ -15,6 +15,8 @@ use crate::{StandIns, Tags};
 pub(crate) struct ReplacedDates {
     /// Where their stand-ins are, in order.
     places: Vec<Range<usize>>,
+    /// Where the stand-ins of those with a time of day end.
+    timed_ends: Vec<usize>,
     /// The days by which they moved, if any became another whole date.
     shift: Option<i32>,
 }
@@ -23,6 +25,7 @@ impl ReplacedDates {
     /// Notes that `cleaned` ends in the stand-in for a date, which begins at `start`.
     pub(crate) fn add(&mut self, original: &str, cleaned: &str, start: usize) {
         self.places.push(start..cleaned.len());
+        self.timed_ends.extend(original.contains(':').then_some(cleaned.len()));
         self.shift = self.shift.or_else(|| Some(day(&cleaned[start..])? - day(original)?));
     }
 
@@ -45,6 +48,11 @@ impl ReplacedDates {
                 // In `10:00:00-11:00:00`, it is the end of a period.
                 let goes_on = cleaned[found.get_match().end()..].starts_with(':');
                 return if goes_on { &found[0] } else { clock.as_str() }.to_owned();
+            }
+            if let Some(zone) = found.name("zone") {
+                // A tag may have replaced the clock. Without one, `PDT` is a therapy.
+                let follows_time = self.timed_ends.contains(&zone.start());
+                return if follows_time { "" } else { zone.as_str() }.to_owned();
             }
             self.weekday(cleaned, found.get_match(), shift, chinese)
         });
@@ -152,20 +160,24 @@ fn moved(word: &str, days: i32) -> String {
     }
 }
 
-/// A clock time with its zone, or the name of a weekday.
+/// A clock time with its zone, a zone alone, or the name of a weekday.
 static REMAINS: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?x)
         (?<clock> [0-9]:[0-9]{2} (?: \x20? [AaPp][Mm] )? )
-            \x20? \(? (?: [ECMP][SD]T | AK[SD]T | BST | GMT | [CEW]ES?T | A[EC][SD]T | NZ[SD]T )
+            \x20? \(? (?: ZONES )
             (?: [+-][0-9]{1,2} (?: :?[0-9]{2} )? )? (?-u:\b) \)?
+        | (?<zone> \x20 (?: ZONES ) (?-u:\b) )
         | (?<seconds> :[0-9]{2}:[0-9]{2} (?: \.[0-9]+ )? )
             \x20? [+-] [01][0-9] :? [034][05] (?-u:\b)
         | (?-u:\b) (?i-u: (?: mon | tues | wednes | thurs | fri | satur | sun ) day
             | mon | tues? | wed | thu (?: rs? )? | fri | sat | sun ) (?-u:\b)
         | (?: 星期 | 礼拜 | 周 )
             (?: 一三五 | 二四六 | [一二三四五六日天] (?: [、至] [一二三四五六日] )* )";
-    Regex::new(pattern).expect("the pattern is valid")
+    Regex::new(&pattern.replace("ZONES", ZONES)).expect("the pattern is valid")
 });
+
+/// The zones that tell a season. `AST` is not among them, since in a note it is an enzyme.
+const ZONES: &str = "[ECMP][SD]T | AK[SD]T | BST | GMT | [CEW]ES?T | A[EC][SD]T | NZ[SD]T";
 
 const ENGLISH: [&str; 7] =
     ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
@@ -271,6 +283,12 @@ mod tests {
     #[test]
     fn the_weekday_of_a_hidden_date_is_hidden() {
         assert_eq!(clean("2024年3月5日（星期二）入院。", &Tags), "[日期]（[日期]）入院。");
+    }
+
+    #[test]
+    fn a_zone_goes_with_its_hidden_time() {
+        assert!(!clean("2023-03-29 10:30:00 CEST", &Tags).contains("CEST"));
+        assert!(clean("On 2023-03-29 PDT began.", &Tags).contains("PDT"));
     }
 
     #[test]

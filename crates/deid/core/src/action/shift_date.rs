@@ -31,7 +31,7 @@ use super::{
     Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
     Site, Tagged, Takes, Transform,
 };
-use crate::code::calendar::{Date, write_without_season};
+use crate::code::calendar::{Date, without_zone_name, write_without_season};
 use crate::codes::CodeTable;
 use crate::extract::Extract;
 use crate::kind::{Kind, Text};
@@ -294,6 +294,7 @@ impl Tagged for Shifter {
 /// Writes midnight in the spelling of a time of day, with an offset that tells no season.
 pub(crate) fn midnight(time: &str, out: &mut String) {
     const LATER: [&str; 7] = ["上午", "下午", "中午", "晚上", "早上", "早晨", "傍晚"];
+    let time = without_zone_name(time);
     let period = LATER.iter().find_map(|period| Some((time.find(period)?, period.len())));
     let (before, clock) = match period {
         Some((at, length)) => (format!("{}凌晨", &time[..at]), &time[at + length..]),

@@ -3,7 +3,7 @@
 //!
 //! Programs must be able to read a shifted column like the original. So [`Date::parse`] keeps the
 //! [`Spelling`] of a date, and its time of day unchanged. [`Parsed::write_shifted`] drops only what
-//! would tell the true day: the season in a zone's offset, and a style that only some days show.
+//! would tell the true day: the season in a time zone, and a style that only some days show.
 //!
 //! Some texts are not accepted as dates, and callers then suppress the value:
 //!
@@ -52,7 +52,7 @@ use serde::{Deserialize, Serialize};
 pub use local::{Local, Orders, year_of};
 pub use parse::Parsed;
 pub use spelling::{Case, DaySign, NameStyle, Padding, Spelling};
-pub use zone::write_without_season;
+pub use zone::{without_zone_name, write_without_season};
 
 /// A day that exists, in the years 1 to 9999. Its `Debug` shows nothing of the value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

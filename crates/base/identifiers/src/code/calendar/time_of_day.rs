@@ -1,9 +1,12 @@
 //! Checks the time of day after a date. The time stays unchanged beside a shifted date, so it must
 //! contain nothing else. Otherwise, a name could hide there.
 
+use super::without_zone_name;
+
 /// Whether the text is only a time of day: `T10:11:12.345+08:00`, ` 10:11`, ` 10:11 AM`,
-/// ` 上午10时11分`. After 日, it needs no space (`may_touch`).
+/// ` 10:11 CET`, ` 上午10时11分`. After 日, it needs no space (`may_touch`).
 pub(super) fn is_time(text: &str, may_touch: bool) -> bool {
+    let text = without_zone_name(text);
     let bare = match text.strip_prefix(['T', 't']) {
         Some(bare) => bare,
         None => {

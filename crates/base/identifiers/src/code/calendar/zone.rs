@@ -6,8 +6,10 @@
 //! No spelling keeps every duration and hides the shift. If two such doses are 23 hours apart, the
 //! clocks changed that night, and its date is public. So a duration across a change is an hour off.
 
-/// Appends a time of day. Its offset becomes one that is the same in summer and in winter.
+/// Appends a time of day. Its offset becomes one that is the same in summer and in winter, and the
+/// name of its zone is left out.
 pub fn write_without_season(time: &str, out: &mut String) {
+    let time = without_zone_name(time);
     let Some(at) = time.rfind(['+', '-', 'Z', 'z']) else { return out.push_str(time) };
     let (clock, offset) = time.split_at(at);
     out.push_str(clock);
@@ -28,6 +30,42 @@ pub fn write_without_season(time: &str, out: &mut String) {
         _ => out.push_str("+0000"),
     }
 }
+
+/// The time without a name at its end: ` CEST`, ` (EDT)`, ` Europe/Berlin`, `[Europe/Berlin]`.
+pub fn without_zone_name(time: &str) -> &str {
+    let Some(at) = time.rfind([' ', '[']) else { return time };
+    let (clock, word) = time.split_at(at);
+    let word = word.trim_start_matches(' ');
+    let within = |open: char, close: char| word.strip_prefix(open)?.strip_suffix(close);
+    let name = within('(', ')').or_else(|| within('[', ']')).unwrap_or(word);
+    if is_zone_name(name) { clock.trim_end_matches(' ') } else { time }
+}
+
+/// Only known forms count, because any other word after a time may be a person's name.
+fn is_zone_name(name: &str) -> bool {
+    let is_of_place = |byte: u8| byte.is_ascii_alphabetic() || b"/_-".contains(&byte);
+    match name.split_once('/') {
+        Some((area, place)) => {
+            AREAS.split(' ').any(|known| known == area)
+                && place.starts_with(|c: char| c.is_ascii_uppercase())
+                && place.bytes().all(is_of_place)
+        }
+        None => {
+            name.starts_with(|c: char| c.is_ascii_uppercase())
+                && ABBREVIATIONS.split(' ').any(|known| known == name)
+        }
+    }
+}
+
+/// The areas of the IANA time zone database.
+const AREAS: &str =
+    "Africa America Antarctica Arctic Asia Atlantic Australia Canada Etc Europe Indian Pacific US";
+
+/// Its abbreviations, and the German ones. `GMT` is London's winter, but `UTC` has no season.
+const ABBREVIATIONS: &str = "GMT BST IST WET WEST CET CEST MEZ MESZ EET EEST MSK MSD IDT \
+                             NST NDT AST ADT EST EDT CST CDT MST MDT PST PDT AKST AKDT HST HDT \
+                             AEST AEDT ACST ACDT AWST NZST NZDT JST KST HKT SGT PKT WIB WITA WIT \
+                             SAST WAT CAT EAT";
 
 #[cfg(test)]
 mod tests {
@@ -53,6 +91,14 @@ mod tests {
                 assert_eq!(written(&format!("{clock}{offset}")), format!("{clock}{both}"));
             }
         }
+    }
+
+    #[test]
+    fn the_name_of_a_zone_is_left_out() {
+        for name in [" CEST", " CET", " GMT", " BST", " (EDT)", " Europe/Zurich", "[Asia/Tokyo]"] {
+            assert_eq!(written(&format!(" 10:30:00{name}")), " 10:30:00");
+        }
+        assert_eq!(written(" 10:30:00 +0200 CEST"), " 10:30:00 +00:00");
     }
 
     #[test]
