@@ -438,7 +438,7 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("inputs", "文件或文件夹：纯文本、DOCX、RTF、HTML、PDF、CDA、JSON Lines"),
             ("out", "存放处理后文本的文件夹"),
             ("key", "密钥文件，使改名的文件每次得到相同的名称 [默认：随机密钥]"),
-            ("schema", "源数据字典，其中记有已确认接受缺失的文件"),
+            ("schema", "源数据字典，其中记有已接受的文件缺失，以及对隐藏文字的决定"),
             (
                 "known",
                 "已知姓名、号码与地址的清单，每行一个；也可写 `保留：`、`格式：`、`错别字：是`",

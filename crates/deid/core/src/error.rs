@@ -189,13 +189,14 @@ pub enum Trouble {
     #[error(
         "a spreadsheet has rounded the numbers of this column (or another program has), so \
          different patients now share a number; export the table again with the column as text, \
-         or do without it: `medveil review --patient TABLE=each-row --set TABLE.COLUMN=remove`"
+         or do without it: `medveil review INPUT --schema DICTIONARY --by NAME --patient \
+         TABLE=each-row --set TABLE.COLUMN=remove`"
     )]
     #[coded(
         "value.rounded",
         "该列的数字已被电子表格或其他程序舍入，末位丢失，不同患者因此无法区分；\
-         请将该列设为文本后重新导出，或不用该列：\
-         `medveil review --patient 表名=each-row --set 表名.列名=remove`"
+         请将该列设为文本后重新导出，或不用该列：`medveil review 输入 --schema 源数据字典 --by \
+         姓名 --patient 表名=each-row --set 表名.列名=remove`"
     )]
     Rounded,
     /// A value that can be read in two ways. The user must say which one is right.

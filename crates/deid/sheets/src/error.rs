@@ -100,23 +100,25 @@ pub enum Fault {
     /// A table below another one.
     #[error(
         "a second table begins here, below another one; give each table a sheet of its own, or \
-         state the cells to read, as in `medveil review --layout TABLE.range=A1:F200`"
+         state the cells to read, as in `medveil review INPUT --schema DICTIONARY --layout \
+         TABLE.range=A1:F200`"
     )]
     #[coded(
         "workbook.layout",
-        "此处是上下排列的第二个表；请将每个表放在单独的工作表中，或指定要读取的区域，\
-         如 `medveil review --layout 表名.range=A1:F200`"
+        "此处是上下排列的第二个表；请将每个表放在单独的工作表中，或指定要读取的区域，如 `medveil \
+         review 输入 --schema 源数据字典 --layout 表名.range=A1:F200`"
     )]
     Below,
     /// A table beside another one.
     #[error(
         "a second table begins here, beside another one; give each table a sheet of its own, or \
-         state the columns to read, as in `medveil review --layout TABLE.range=A:F`"
+         state the columns to read, as in `medveil review INPUT --schema DICTIONARY --layout \
+         TABLE.range=A:F`"
     )]
     #[coded(
         "workbook.layout",
-        "此处是左右排列的第二个表；请将每个表放在单独的工作表中，或指定要读取的列，\
-         如 `medveil review --layout 表名.range=A:F`"
+        "此处是左右排列的第二个表；请将每个表放在单独的工作表中，或指定要读取的列，如 `medveil \
+         review 输入 --schema 源数据字典 --layout 表名.range=A:F`"
     )]
     Beside,
 }

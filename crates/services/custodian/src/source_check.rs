@@ -222,7 +222,7 @@ fn read(
         live(input).and_then(|sources| SourceLosses::of_tables(&sources, dataset.label, settings));
     let Some(tables) = found.ok().filter(|tables| !tables.files().is_empty()) else { return whole };
     if tables.fault().is_some() {
-        return Err(Reason::Source { fault: format!("{fault}; {ADVICE}") }.into());
+        return Err(Reason::Source { fault: with_advice(fault, dataset) }.into());
     }
 
     let rest = Converted::without(input, &tables.files(), &settings.folder)
@@ -261,11 +261,12 @@ fn read_whole(
     let losses =
         is_new.then(|| SourceLosses::find((&input, sources), None, dataset.label, settings));
     if let Some(fault) = losses.transpose()?.and_then(|losses| losses.fault()) {
-        return Err(Reason::Source { fault: format!("{}; {ADVICE}", fault.details) }.into());
+        return Err(Reason::Source { fault: with_advice(&fault.details, dataset) }.into());
     }
     let dictionary = &crate::confirmed_schema::read_dictionary(&settings.plans, dataset.label)?;
     // The steward must be able to find a faulty file, so all keep their names.
-    let converted = Conversion { dataset, input: &input, sources, dictionary, naming: None, scratch }.all()?;
+    let converted =
+        Conversion { dataset, input: &input, sources, dictionary, naming: None, scratch }.all()?;
     let input = converted.as_ref().map_or(input, |converted| converted.path().to_owned());
     let (inputs, job) = (std::slice::from_ref(&input), reading(&input, settings)?);
     // The leaves are discarded, so any key will do.
@@ -409,4 +410,11 @@ fn is_table(file: &SchemaFile) -> bool {
     file.layout().is_some_and(Layout::is_table)
 }
 
-const ADVICE: &str = "repair the source, or accept the loss with `medveil review --accept-loss`";
+/// A loss, with the command that accepts it.
+fn with_advice(fault: &dyn std::fmt::Display, dataset: &DatasetSettings) -> String {
+    format!(
+        "{fault}; repair the source, or accept the loss in the node's folder with `medveil review \
+         SOURCE --schema plans/schemas/{}.toml --by NAME --accept-loss FILE`",
+        dataset.label.as_str()
+    )
+}

@@ -23,7 +23,7 @@ pub struct CleanTextArgs {
     /// A key file, so that a renamed file gets the same name in every run [default: a random key]
     #[arg(long, value_name = "FILE")]
     pub key: Option<PathBuf>,
-    /// The source dictionary with the unreadable files whose loss is accepted
+    /// The source dictionary with accepted losses, and answers for hidden text
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
     /// How aggressively to remove uncertain words, from 0 to 100

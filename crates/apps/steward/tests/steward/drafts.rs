@@ -172,7 +172,7 @@ fn the_refusal_for_a_needed_open_column_says_how_to_answer() {
     home.write("needs.toml", "[variables]\nx1 = 'default'\nglucose = 'default'\n");
     for need in ["--needs needs.toml", "--need x1"] {
         let said = run(&home, &format!("deid visits.csv {need}")).all();
-        assert!(said.contains("the column is open") && said.contains("review --set"), "{said}");
+        assert!(said.contains("the column is open") && said.contains("COLUMN=keep"), "{said}");
     }
 }
 

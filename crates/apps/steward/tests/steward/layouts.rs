@@ -96,6 +96,32 @@ fn hidden_rows_stay_behind_until_a_person_answers() {
 }
 
 #[test]
+fn review_ends_by_saying_that_hidden_parts_stay_behind() {
+    let home = home();
+    cohort(&home, hide_ten_rows);
+    let said = confirm(&home, "");
+    assert!(said.contains("stay behind until you answer"), "{said}");
+
+    let said = confirm(&home, "--layout cohort.hidden-rows=skip");
+    assert!(said.contains("Everything is confirmed"), "{said}");
+}
+
+#[test]
+fn the_advice_of_clean_text_on_hidden_text_works_as_typed() {
+    let home = home();
+    let page = "<p>The patient was seen with a cough.</p><p hidden>The wound is healing.</p>";
+    home.write("in/letter.html", page);
+    let said = ok(&home, "clean-text in --out a");
+    assert!(said.contains("invisible text is left out") && !said.contains("images"), "{said}");
+
+    let (_, advice) = said.split_once("`medveil ").unwrap();
+    let (advice, _) = advice.split_once('`').unwrap();
+    ok(&home, &advice.replace("INPUT", "in").replace("DICTIONARY", "d.toml"));
+    assert!(!ok(&home, "clean-text in --schema d.toml --out b").contains("invisible"));
+    assert!(home.text("b/letter.html").contains("healing"));
+}
+
+#[test]
 fn hidden_text_stays_behind_until_a_person_answers_for_that_document() {
     let home = home();
     home.write("in/visits.csv", visits(0..40));

@@ -50,11 +50,11 @@ pub(crate) fn check_delimiter(source: &Source) -> Result<(), DatasetError> {
     let reason = message!(
         "table.delimiter",
         "looks like a table, but would be read as text; read it with --delimiter '{delimiter}' or \
-         `medveil review --layout 'TABLE.delimiter={delimiter}'`, or as a note with --format \
-         'FILE=text'",
-        "疑似表格，但会被当作文本读取；请用 --delimiter '{delimiter}' 或 \
-         `medveil review --layout '表名.delimiter={delimiter}'` 读取；\
-         若确为文本，请加 --format '文件=text'"
+         `medveil review INPUT --schema DICTIONARY --layout 'TABLE.delimiter={delimiter}'`, or as \
+         a note with --format 'FILE=text'",
+        "疑似表格，但会被当作文本读取；请用 --delimiter '{delimiter}' 或 `medveil review 输入 \
+         --schema 源数据字典 --layout '表名.delimiter={delimiter}'` 读取；若确为文本，请加 \
+         --format '文件=text'"
     );
     Err(DatasetError::Unusable { file: source.path.display().to_string(), reason })
 }

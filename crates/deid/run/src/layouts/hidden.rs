@@ -252,8 +252,10 @@ pub(crate) fn unanswered_documents(sources: &[Source]) -> Option<Words> {
 
 fn advice(statement: &str) -> Words {
     words!(
-        "answer for what is hidden with `medveil review --layout {statement}=read`, or `=skip`",
-        "请用 `medveil review --layout {statement}=read`（或 `=skip`）决定是否纳入隐藏的内容"
+        "answer for what is hidden with `medveil review INPUT --schema DICTIONARY --layout \
+         {statement}=read`, or `=skip`",
+        "请用 `medveil review 输入 --schema 源数据字典 --layout {statement}=read`（或 \
+         `=skip`）决定是否纳入隐藏的内容"
     )
 }
 

@@ -78,11 +78,12 @@ impl TellingColumns<'_> {
         let scores = scores.map(|Words { en, zh }| {
             words!(
                 "{en}: emptied, because a patient's age could be computed from it and other \
-                 results. The recipient can estimate it from the released age. To keep it, release \
-                 more patients, or accept the risk with `medveil review --overrule`",
+                 results. The recipient can estimate it from the released age. To keep it, \
+                 release more patients, or accept the risk with `medveil review INPUT --schema \
+                 DICTIONARY --by NAME --overrule TABLE.COLUMN=REASON`",
                 "{zh}：已清空，因为结合其他结果可由其反推出患者的年龄；\
-                 接收方可用发布的年龄自行估算。\
-                 如需保留，请增加患者数，或用 `medveil review --overrule` 接受该风险"
+                 接收方可用发布的年龄自行估算。如需保留，请增加患者数，或用 `medveil review 输入 \
+                 --schema 源数据字典 --by 姓名 --overrule 表名.列名=理由` 接受该风险"
             )
         });
         let all = [
@@ -185,9 +186,11 @@ pub(super) fn conflict(conflict: &SurveyConflict) -> Warning {
             code: "row-unit",
             words: words!(
                 "{name} was confirmed with one row for each patient or visit, but now repeats \
-                 some, and was measured so; remove duplicates, or use `medveil review --row`",
+                 some, and was measured so; remove duplicates, or use `medveil review INPUT \
+                 --schema DICTIONARY --by NAME --row TABLE=detail`",
                 "{name} 已确认为每名患者或每次就诊一行，但本次导出有重复，已按实际情况评估；\
-             请删除重复行，或用 `medveil review --row` 更正"
+                 请删除重复行，或用 `medveil review 输入 --schema 源数据字典 --by 姓名 --row \
+                 表名=detail` 更正"
             ),
         },
         Item(_, item) => {
@@ -196,10 +199,11 @@ pub(super) fn conflict(conflict: &SurveyConflict) -> Warning {
                 code: DERIVED,
                 words: words!(
                     "in {name}, it is the item `{item}` that gives back the age. To treat it \
-                     alone, give it an entry with `medveil review --where`, and answer \
-                     `not-derived` for the column",
-                    "{name} 中可反推年龄的是项目 `{item}`。如需单独处理，\
-                     请用 `medveil review --where` 为其建立条目，并将该列回答为 `not-derived`"
+                     alone, give it an entry with `medveil review INPUT --schema DICTIONARY --by \
+                     NAME --where TABLE.NAME=PLACE`, and answer `not-derived` for the column",
+                    "{name} 中可反推年龄的是项目 `{item}`。如需单独处理，请用 `medveil review \
+                     输入 --schema 源数据字典 --by 姓名 --where 表名.名称=位置` 为其建立条目，\
+                     并将该列回答为 `not-derived`"
                 ),
             }
         }

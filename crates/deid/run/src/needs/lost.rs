@@ -129,9 +129,10 @@ impl Cause {
         let cause = match self {
             Cause::Open => phrase!(
                 "because the column is open: it may identify, and nobody has answered for it; \
-                 answer with `medveil review --set TABLE.COLUMN=keep`, take it off the list",
-                "该列可能识别个人，且尚无人答复；可用 `medveil review --set 表.列=keep` 答复，\
-                 将其移出清单"
+                 answer with `medveil review INPUT --schema DICTIONARY --by NAME --set \
+                 TABLE.COLUMN=keep`, take it off the list",
+                "该列可能识别个人，且尚无人答复；可用 `medveil review 输入 --schema 源数据字典 \
+                 --by 姓名 --set 表.列=keep` 答复，将其移出清单"
             ),
             Cause::Risk => phrase!(
                 "to keep the plan's limit of risk; take it or another variable off the list, add \

@@ -70,6 +70,9 @@ pub struct Sheet {
     /// The urgent ones first, and the bulk ones last.
     pub lines: Vec<Line>,
     pub notes: Vec<Words>,
+    /// Whether something hidden stays behind because nobody has answered for it.
+    #[serde(skip)]
+    pub has_unanswered_parts: bool,
     pub traits: Vec<TraitLine>,
     /// The check's doubts, in the form that `--answer` settles.
     #[serde(skip)]

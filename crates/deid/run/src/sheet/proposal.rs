@@ -62,7 +62,9 @@ impl Sheet {
             listed: Selection::new(request.plan, &model),
             unconfirmed: Unconfirmed::new(request.plan, &model),
         };
-        let (mut tables, mut entries, mut notes) = (Vec::new(), Vec::new(), proposer.notes());
+        let hidden_text = crate::layouts::hidden::unanswered_documents(sources);
+        let mut notes = proposer.notes(hidden_text.clone());
+        let (mut tables, mut entries) = (Vec::new(), Vec::new());
         for (at, table) in model.tables().iter().enumerate() {
             let (examples, error) = preview.examples(table, &samples, job);
             notes.extend(error.map(|error| Words::from(error.located(&proposer.names[at].0))));
@@ -85,6 +87,8 @@ impl Sheet {
             tables,
             lines,
             notes,
+            has_unanswered_parts: hidden_text.is_some()
+                || sources.iter().any(Source::has_unanswered_parts),
             questions: findings.answerable(request, sources, &model),
             models: model.tables().to_vec(),
             given: request.study.extract().map(|given| given.schema().clone()).unwrap_or_default(),
@@ -114,7 +118,7 @@ struct SheetProposer<'a> {
 }
 
 impl<'a> SheetProposer<'a> {
-    fn notes(&self) -> Vec<Words> {
+    fn notes(&self, hidden_text: Option<Words>) -> Vec<Words> {
         let mut notes = Vec::from_iter(self.fitted.describes_nothing().then(|| FOREIGN.into()));
         if !self.fitted.missing.is_empty() {
             let Words { en, zh } = list(&self.fitted.missing, 12);
@@ -124,7 +128,7 @@ impl<'a> SheetProposer<'a> {
             ));
         }
         notes.extend(self.files.notes());
-        notes.extend(crate::layouts::hidden::unanswered_documents(self.sources));
+        notes.extend(hidden_text);
         let listed: BTreeSet<&str> = self.names.iter().map(|(file, _)| file.as_str()).collect();
         let others = self.sources.iter().map(Source::input_name).filter(|it| !listed.contains(it));
         let others: Vec<String> = others.map(str::to_owned).collect();

@@ -57,9 +57,10 @@ pub(super) fn advice(source: &Source) -> Option<Words> {
     let answer = answer.escape_debug();
     Some(words!(
         "some items were not in the study's first delivery, and the source dictionary lists none; \
-         list and confirm them with `medveil review --where '{answer}'`",
-        "部分项目未见于本研究的首次交付，且源数据字典没有项目清单；\
-         请用 `medveil review --where '{answer}'` 列出并确认各项目"
+         list and confirm them with `medveil review INPUT --schema DICTIONARY --by NAME --where \
+         '{answer}'`",
+        "部分项目未见于本研究的首次交付，且源数据字典没有项目清单；请用 `medveil review 输入 \
+         --schema 源数据字典 --by 姓名 --where '{answer}'` 列出并确认各项目"
     ))
 }
 

@@ -23,10 +23,11 @@ pub(crate) fn require_links(extract: &Extract) -> Result<(), DatasetError> {
             "only {found} of {rows} rows find their patient through `{id}`; the table that it \
              joins lacks its values, spells them differently (as in upper and lower case), or has \
              them for several patients; correct the export, or name another column with `medveil \
-             review --patient`",
-            "{rows} 行中只有 {found} 行能通过 `{id}` 找到患者；所关联的表中没有这些取值、\
-             写法不同（如大小写），或同一取值对应多名患者；请更正导出的数据，\
-             或用 `medveil review --patient` 另行指定"
+             review INPUT --schema DICTIONARY --by NAME --patient TABLE=COLUMN`",
+            "{rows} 行中只有 {found} 行能通过 `{id}` 找到患者；\
+             所关联的表中没有这些取值、写法不同（如大小写），或同一取值对应多名患者；\
+             请更正导出的数据，或用 `medveil review 输入 --schema 源数据字典 --by 姓名 --patient \
+             表名=列名` 另行指定"
         )));
     }
     Ok(())

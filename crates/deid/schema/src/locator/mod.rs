@@ -374,8 +374,9 @@ fn too_many(column: &str, limit: usize) -> Message {
     message!(
         "schema.too_many_items",
         "`{column}` has more than {limit} different items or fields; export fewer, or treat it as \
-         one column with `medveil review --where TABLE.COLUMN=plain`",
-        "`{column}` 的项目或字段超过 {limit} 种；请减少导出的内容，或用 \
-         `medveil review --where 表.列=plain` 将其作为普通列处理"
+         one column with `medveil review INPUT --schema DICTIONARY --by NAME --where \
+         TABLE.COLUMN=plain`",
+        "`{column}` 的项目或字段超过 {limit} 种；请减少导出的内容，或用 `medveil review 输入 \
+         --schema 源数据字典 --by 姓名 --where 表.列=plain` 将其作为普通列处理"
     )
 }

@@ -45,11 +45,12 @@ pub(super) fn check_names(
             refusals.push(Words {
                 en: format!(
                     "`{name}` is needed, but the column is open: it may identify, and nobody has \
-                     answered for it; answer with `medveil review --set TABLE.COLUMN=keep`"
+                     answered for it; answer with `medveil review INPUT --schema DICTIONARY --by \
+                     NAME --set TABLE.COLUMN=keep`"
                 ),
                 zh: format!(
-                    "“{name}”是必需列，但该列可能识别个人，且尚无人答复；\
-                     请用 `medveil review --set 表.列=keep` 答复"
+                    "“{name}”是必需列，但该列可能识别个人，且尚无人答复；请用 `medveil review \
+                     输入 --schema 源数据字典 --by 姓名 --set 表.列=keep` 答复"
                 ),
             });
         } else {

@@ -19,7 +19,7 @@ use medveil_schema::Inclusion;
 use serde_json::json;
 
 use self::inputs::{Inputs, Note};
-use self::note::NoteCleaner;
+use self::note::{NoteCleaner, Omitted};
 use self::tally::Tally;
 use super::explanation::Explanation;
 use crate::args::CleanTextArgs;
@@ -35,8 +35,11 @@ struct Summary {
     renamed: BTreeMap<String, String>,
     /// The accepted losses, with their causes.
     withheld: BTreeMap<String, String>,
-    /// Documents that lost images or other parts.
+    /// Documents that lost any part, and those of them that lost more than hidden text.
     incomplete: Vec<String>,
+    lost_parts: Vec<String>,
+    /// The input names of documents whose hidden text nobody has answered for.
+    unanswered: Vec<String>,
     tally: Tally,
 }
 
@@ -76,9 +79,13 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
         let written = write(cleaner, note, &stage.path().join(&note.name));
         let is_unreadable = DocumentError::is_cause_of;
         match explained.and(written) {
-            Ok(omitted) => {
+            Ok(Omitted { parts, hidden_text }) => {
                 summary.files += 1;
-                summary.incomplete.extend((omitted > 0).then_some(path));
+                if hidden_text && answer.is_none() {
+                    summary.unanswered.push(input_name(&note.origin));
+                }
+                summary.lost_parts.extend(parts.then(|| path.clone()));
+                summary.incomplete.extend((parts || hidden_text).then_some(path));
             }
             Err(error) if note.in_folder && is_unreadable(&error) => {
                 let bytes = note.path.metadata().map_or(0, |file| file.len());
@@ -108,7 +115,7 @@ fn key(file: Option<&Path>) -> Result<MasterKey, Failure> {
 }
 
 /// Writes a cleaned note, or nothing.
-fn write(mut cleaner: NoteCleaner<'_>, note: &Note, target: &Path) -> io::Result<usize> {
+fn write(mut cleaner: NoteCleaner<'_>, note: &Note, target: &Path) -> io::Result<Omitted> {
     target.parent().map(std::fs::create_dir_all).transpose()?;
     let mut output = BufWriter::new(File::create(target)?);
     match cleaner.clean(note, &mut output) {
@@ -131,6 +138,7 @@ fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(
             "renamed": summary.renamed,
             "withheld": summary.withheld,
             "incomplete": summary.incomplete,
+            "hidden_text": summary.unanswered,
             "removed": kinds,
             "layers": layers,
         }));
@@ -138,11 +146,11 @@ fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(
     let reason = console.text("not a note, skipped", "不是文书，已跳过");
     super::left_out::print_skipped(&summary.skipped, reason, console);
     let reason = console.text(
-        "images, attachments, form fields, struck-out or invisible text or unknown content were \
-         left out",
-        "图像、附件、表单域、划去或不可见的文字或未知内容未予保留",
+        "images, attachments, form fields, struck-out text or unknown content were left out",
+        "图像、附件、表单域、划去的文字或未知内容未予保留",
     );
-    super::left_out::print_skipped(&summary.incomplete, reason, console);
+    super::left_out::print_skipped(&summary.lost_parts, reason, console);
+    print_unanswered(&summary.unanswered, console);
     let counts: Vec<String> =
         kinds.iter().map(|(kind, count)| format!("{} {count}", kind.name())).collect();
     console.note(format_args!("{} {}", console.text("removed:", "已移除："), counts.join(", ")));
@@ -160,6 +168,26 @@ fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(
         args.out.display()
     ));
     Ok(())
+}
+
+/// Names the documents with hidden text, and the way to answer for it.
+fn print_unanswered(documents: &[String], console: &Console) {
+    let Some(first) = documents.first() else { return };
+    let reason =
+        console.text("covered or invisible text is left out", "被遮盖或不可见的文字未纳入");
+    super::left_out::print_skipped(documents, reason, console);
+
+    let first = first.escape_debug().to_string();
+    console.warn(console.say(
+        format!(
+            "answer for each with `medveil review INPUT --schema DICTIONARY --layout \
+             {first}.hidden-text=read`, or `=skip`, and run again with that --schema"
+        ),
+        format!(
+            "请用 `medveil review 输入 --schema 源数据字典 --layout {first}.hidden-text=read`\
+             （或 `=skip`）逐一决定是否纳入，再加上同一 --schema 重新运行"
+        ),
+    ));
 }
 
 /// The old names may identify patients, so they are only counted.

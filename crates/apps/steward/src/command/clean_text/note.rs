@@ -24,22 +24,33 @@ pub(super) struct NoteCleaner<'a> {
     pub(super) tell: &'a mut dyn FnMut(&Decision<'_>),
 }
 
+/// What a cleaned note lacks.
+#[derive(Default)]
+pub(super) struct Omitted {
+    /// Images, attachments, form fields, struck-out text or unknown content.
+    pub(super) parts: bool,
+    /// Covered or invisible text.
+    pub(super) hidden_text: bool,
+}
+
 impl NoteCleaner<'_> {
-    /// Returns how many parts were omitted. A [`DocumentError`] comes before any decision.
-    pub(super) fn clean(&mut self, note: &Note, output: &mut dyn Write) -> io::Result<usize> {
+    /// Writes the cleaned note. A [`DocumentError`] comes before any decision.
+    pub(super) fn clean(&mut self, note: &Note, output: &mut dyn Write) -> io::Result<Omitted> {
         let input = File::open(&note.path)?;
         match note.form {
             Form::Text => {
                 let mut text = note_reader(input, self.encoding).map_err(io::Error::other)?;
-                self.stream(&mut text, output).map(|()| 0)
+                self.stream(&mut text, output).map(|()| Omitted::default())
             }
             Form::Escaped => {
                 let text =
                     note_text(&read_whole(input)?, self.encoding).map_err(io::Error::other)?;
                 let text = embedded_text(&text).transpose()?.unwrap_or(text);
-                self.stream(&mut text.as_bytes(), output).map(|()| 0)
+                self.stream(&mut text.as_bytes(), output).map(|()| Omitted::default())
             }
-            Form::JsonLines => self.json_lines(BufReader::new(input), output).map(|()| 0),
+            Form::JsonLines => {
+                self.json_lines(BufReader::new(input), output).map(|()| Omitted::default())
+            }
             Form::Document(container) => self.document(container, input, output),
         }
     }
@@ -59,11 +70,15 @@ impl NoteCleaner<'_> {
         container: Container,
         input: File,
         output: &mut dyn Write,
-    ) -> io::Result<usize> {
+    ) -> io::Result<Omitted> {
         let (bytes, encoding) = (read_whole(input)?, self.encoding);
         let fallback = |bytes: &[u8]| note_text(bytes, encoding).ok();
         if container == Container::Cda {
-            return self.cda(&Cda::parse(&decode_markup(&bytes, &fallback)?)?, output);
+            let xml = decode_markup(&bytes, &fallback)?;
+            let document = Cda::parse(&xml)?.reading_hidden(self.reads_hidden);
+            let parts = self.cda(&document, output)? > 0;
+            let hidden_text = !self.reads_hidden && document.has_hidden_text();
+            return Ok(Omitted { parts, hidden_text });
         }
         let extracted = container.extract_as(&bytes, &fallback, self.reads_hidden)?;
         let mut text = Vec::new();
@@ -73,7 +88,16 @@ impl NoteCleaner<'_> {
             Container::Rtf => rtf_document(&String::from_utf8_lossy(&text)).into_bytes(),
             _ => text,
         };
-        output.write_all(&text).map(|()| extracted.omitted)
+        output.write_all(&text)?;
+
+        // Hidden text counts among the omitted parts, unless it is read.
+        let hidden_text = extracted.has_hidden && !self.reads_hidden;
+        let parts = if hidden_text {
+            container.extract_as(&bytes, &fallback, true).map_or(1, |whole| whole.omitted)
+        } else {
+            extracted.omitted
+        };
+        Ok(Omitted { parts: parts > 0, hidden_text })
     }
 
     fn cda(&mut self, document: &Cda<'_>, output: &mut dyn Write) -> io::Result<usize> {

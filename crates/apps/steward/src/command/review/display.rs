@@ -184,6 +184,12 @@ pub(super) fn conclusion(sheet: &Sheet, args: &ReviewArgs, console: &Console) {
              right, and pass it to --read-sheet.",
             "确认表已写出。请更正有误之处，在核对无误的各行填写“确认人”，再交给 --read-sheet。",
         ),
+        None if sheet.is_confirmed() && sheet.has_unanswered_parts => console.text(
+            "The columns are confirmed, but the hidden parts above stay behind until you answer \
+             for them with --layout. Then pass the dictionary to `deid --schema`.",
+            "各列已确认，但上述隐藏的内容在您用 --layout 作出决定之前不会纳入。\
+             之后请将源数据字典交给 `deid --schema`。",
+        ),
         None if sheet.is_confirmed() => console.text(
             "Everything is confirmed. Pass the dictionary to `deid --schema`, also with later \
              exports.",
