@@ -11,7 +11,9 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use medveil_errors::Message;
 use medveil_ledger::{Digest, Slug};
-use medveil_run::{Format, Source, has_packed_data, is_data, is_named_as_image, is_renamed_on_nodes, table_of_part};
+use medveil_run::{
+    Format, Source, has_packed_data, is_data, is_named_as_image, is_renamed_on_nodes, table_of_part,
+};
 use medveil_scratch::{SealedNames, Storage};
 use medveil_vault::store::{Address, Bucket, Buckets, Found, StoreError};
 use tokio::runtime::Runtime;

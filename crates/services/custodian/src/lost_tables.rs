@@ -35,7 +35,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // A table that is still being written looks damaged too.
         let scratch = &self.settings.folder.clone();
         let dictionary = &read_dictionary(&self.settings.plans, settings.label)?;
-        let whole = Conversion { dataset: settings, input, sources, dictionary, naming: None, scratch };
+        let whole =
+            Conversion { dataset: settings, input, sources, dictionary, naming: None, scratch };
         let listed = sources_text(sources);
         self.check_quiet(&whole, &listed)?;
 

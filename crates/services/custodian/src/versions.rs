@@ -272,8 +272,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (tables, mapped);
         if let Some(mapping) = mapping {
             // The mapped tables are new, so the source itself must show that its export has ended.
-            let original =
-                Conversion { dataset: settings, input, sources: &sources, dictionary, naming, scratch };
+            let original = Conversion {
+                dataset: settings,
+                input,
+                sources: &sources,
+                dictionary,
+                naming,
+                scratch,
+            };
             let listed = live_source::sources_text(&sources);
             let check = || base.as_ref().map_or(Ok(()), |_| self.check_quiet(&original, &listed));
             check()?;
@@ -283,8 +289,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.index_mapped_source((id, settings.label), (&source, &sources), accepted)?;
             (input, sources) = (tables.path(), live(tables.path())?);
         }
-        let source =
-            &Conversion { dataset: settings, input, sources: &sources, dictionary, naming, scratch };
+        let source = &Conversion {
+            dataset: settings,
+            input,
+            sources: &sources,
+            dictionary,
+            naming,
+            scratch,
+        };
         let Some(registered) = registered else {
             self.copy_converted(source, source.all()?.as_ref(), 1, None)?;
             return self.register(id, settings, 1).map(|()| None);
@@ -379,11 +391,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// Registers the latest copy again, converted, if a release would show names that could
     /// identify: those of partition folders, or of patients' own files.
-    fn hide_names(
-        &mut self,
-        id: DatasetId,
-        settings: &DatasetSettings,
-    ) -> Result<(), JobError> {
+    fn hide_names(&mut self, id: DatasetId, settings: &DatasetSettings) -> Result<(), JobError> {
         let Some((version, _, schema)) = self.store.versions(settings.label)?.pop() else {
             return Ok(());
         };

@@ -346,7 +346,8 @@ fn a_value_that_was_edited_in_a_bundle_is_caught() {
     let hook = move |point| {
         if point == Point::Picked {
             for number in 1..=30 {
-                let path = stored_path(&copies.join(registered_name(&bundle(number).0))).into_owned();
+                let path =
+                    stored_path(&copies.join(registered_name(&bundle(number).0))).into_owned();
                 let text = String::from_utf8(medveil_scratch::read(&path).unwrap()).unwrap();
                 std::fs::write(&path, text.replace("\"final\"", "\"amended\"")).unwrap();
             }
