@@ -40,13 +40,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.seal_copies(dataset, &folder)?;
         }
         for version in self.copies(dataset.label)? {
-            self.hide_names(dataset, version)?;
+            self.seal_names(dataset, version)?;
         }
         copies::note_key(&folder, &dataset.key).map_err(file_fault(&folder))
     }
 
     /// Hides the names that a copy still shows. A copy under another key waits for that key.
-    pub(crate) fn hide_names(
+    pub(crate) fn seal_names(
         &self,
         dataset: &DatasetSettings,
         version: u64,

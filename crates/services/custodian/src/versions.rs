@@ -615,7 +615,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 crate::ledger::version::<Registered>(&self.ledger, &id, version)?
         {
             self.seal_copies(settings, &self.copy(settings, version))?;
-            self.hide_names(settings, version)?;
+            self.seal_names(settings, version)?;
             let fingerprint = &registered.value.fingerprint;
             let Some(schema) = self.matching_schema(id, settings, version, fingerprint)? else {
                 let label = settings.label;
