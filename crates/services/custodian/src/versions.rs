@@ -156,7 +156,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let source = (listing, mapping.as_ref());
         let mut updated = self.update_versions(id, settings, source, registered, accepted);
         if matches!(updated, Ok(None)) {
-            let hidden = self.hide_names(id, settings);
+            let hidden = self.register_renamed(id, settings);
             let classified = hidden.and_then(|()| self.reclassify(id, settings, &corrections));
             updated = classified.and_then(|()| self.state_shares(id, label)).map(|()| None);
         }
@@ -391,7 +391,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// Registers the latest copy again, converted, if a release would show names that could
     /// identify: those of partition folders, or of patients' own files.
-    fn hide_names(&mut self, id: DatasetId, settings: &DatasetSettings) -> Result<(), JobError> {
+    fn register_renamed(
+        &mut self,
+        id: DatasetId,
+        settings: &DatasetSettings,
+    ) -> Result<(), JobError> {
         let Some((version, _, schema)) = self.store.versions(settings.label)?.pop() else {
             return Ok(());
         };
