@@ -85,11 +85,11 @@ fn a_copy_of_images_does_not_show_their_names() {
 }
 
 /// A file whose name, and whose folder's, are somebody's.
-const NAMED: &str = "Zhang Wei/Zhang Wei 13800138000.csv";
+const NAMED: &str = "Zhang Wei/13800138000 Zhang Wei.csv";
 
-/// Twenty patients who consent, and one who does not and has that file.
+/// Twenty patients who consent, and two in that file who do not.
 fn named_world() -> World {
-    let files = [("visits.csv", table(1..=20)), (NAMED, table([21]))];
+    let files = [("visits.csv", table(1..=20)), (NAMED, table([21, 22]))];
     let world = World::new(1).holding(files.map(|(name, text)| (name.to_owned(), text)), PLAN);
     world.consenting(1..=20)
 }
@@ -118,7 +118,7 @@ fn a_custodians_folder_does_not_show_the_names_of_a_sources_files() {
 
     assert!(shows_the_name(&world.home.path().join("data")));
     assert!(!shows_the_name(&world.settings().folder));
-    assert_eq!(medveil_scratch::read(copy(&world, NAMED)).unwrap(), table([21]).as_bytes());
+    assert_eq!(medveil_scratch::read(copy(&world, NAMED)).unwrap(), table([21, 22]).as_bytes());
     assert_eq!(audited(&world, request, 20).verdict, Verdict::Passed);
 }
 
