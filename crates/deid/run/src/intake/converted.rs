@@ -58,7 +58,7 @@ impl Converted {
     ) -> Result<Option<Converted>, SourceError> {
         let (mut all, mut tables) = (Sources::default(), BTreeSet::new());
         let mut links = Vec::new();
-        let mut has_renamed = false;
+        let mut renamed = Vec::new();
         let layouts = &Layouts::new(dictionary);
         for input in inputs {
             let found = discover_plain(std::slice::from_ref(input))?;
@@ -85,9 +85,8 @@ impl Converted {
                     None if let Some(study) = naming
                         && is_renamed_on_nodes(&source.name, source.format) =>
                     {
-                        has_renamed = true;
                         let name = name_on_nodes(&source.name, source.format, study);
-                        links.push((source.path, name));
+                        renamed.push((source.path, name));
                     }
                     None => links.push((source.path, source.name)),
                 }
@@ -95,7 +94,7 @@ impl Converted {
             }
             all.files.extend(join(input, table_name(label), entries, found.skipped, layouts)?);
         }
-        if tables.is_empty() && !has_renamed {
+        if tables.is_empty() && renamed.is_empty() {
             return Ok(None);
         }
         all.sort()?;
@@ -110,6 +109,12 @@ impl Converted {
             converted.write(source).map_err(|error| read_error(&source.path, error))?;
         }
         links.iter().try_for_each(|(path, name)| converted.link(path, name)).map_err(fail)?;
+
+        // A link would show the name that such a file is losing.
+        for (path, name) in &renamed {
+            let place = converted.place(name).map_err(fail)?;
+            Storage::Temporary.copy(path, &place).map_err(fail)?;
+        }
         Ok(Some(converted))
     }
 

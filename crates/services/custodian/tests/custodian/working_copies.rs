@@ -1,11 +1,15 @@
 //! No patient's record is ever readable in a custodian's folder, wherever the custodian is stopped.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
+use medveil_run::Converted;
+use medveil_schema::Schema;
 use medveil_scratch::{NameList, stored_path, unseal};
 
 use crate::challenge::audited;
@@ -198,4 +202,23 @@ fn a_copy_under_a_lost_key_is_kept_and_the_steward_can_register_the_source_anew(
     accept(&world);
     assert_eq!(world.keeper().turn().unwrap().faulty, []);
     assert_eq!(world.chain().latest::<Dataset>(&world.dataset).unwrap().version, 2);
+}
+
+#[test]
+fn a_file_that_is_being_renamed_leaves_no_link_to_its_name() {
+    let home = tempfile::tempdir().unwrap();
+    let data = home.path().join("data");
+    fs::create_dir(&data).unwrap();
+    let resource = r#"{"resourceType":"Patient","id":"P0001"}"#;
+    fs::write(data.join("Zhang Wei 13800138000.json"), resource).unwrap();
+
+    let study = Study::new(&MasterKey::from_bytes([5; 32]), LABEL, Suite::International, None);
+    let dataset = (LABEL, &Schema::default());
+    let converted = Converted::new(&[data], dataset, &BTreeSet::new(), Some(&study), home.path());
+    let converted = converted.unwrap().unwrap();
+
+    let files = paths_below(converted.path());
+    assert!(files.len() == 1 && !files[0].is_symlink());
+    assert_eq!(medveil_scratch::read(&files[0]).unwrap(), resource.as_bytes());
+    assert_eq!(readable(converted.path(), "P0001"), [] as [PathBuf; 0]);
 }
