@@ -35,7 +35,8 @@ fn hospital() -> World {
 fn assert_released_without_names(world: &World, request: RequestId) {
     let folder = world.release_folder(request, 1);
     let names = walk(&folder);
-    assert_eq!(names.iter().filter(|name| name.starts_with("folder-")).count(), PATIENTS.into());
+    let renamed = names.iter().filter(|name| name.starts_with("folder-"));
+    assert_eq!(renamed.count(), usize::from(PATIENTS));
     let receipt = std::fs::read_to_string(folder.join("receipt.json")).unwrap();
     for text in names.iter().chain([&receipt]) {
         assert!(!text.contains("Brook") && !text.contains("P00"), "{text}");
