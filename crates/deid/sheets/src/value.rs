@@ -2,7 +2,7 @@
 
 use std::io::Write as _;
 
-use calamine::{CellErrorType, Data, DataRef, ExcelDateTime};
+use calamine::{CellErrorType, Color, Data, DataRef, ExcelDateTime, FillPattern, Style};
 
 use crate::error::Fault;
 
@@ -93,6 +93,16 @@ impl Shown {
         Shown { digits: padding(first), time, hides_numbers, hides_text }
     }
 
+    /// That of a cell's whole style, whose colours may hide it too.
+    pub(crate) fn of_style(style: &Style) -> Shown {
+        let format = style.number_format.as_ref();
+        let shown = format.map_or(Shown::default(), |format| Shown::of_format(&format.format_code));
+        match has_no_contrast(style) {
+            true => Shown { hides_numbers: true, hides_text: true, ..shown },
+            false => shown,
+        }
+    }
+
     /// Whether the format shows nothing of this value.
     pub(crate) fn hides(self, value: &Value<'_>) -> bool {
         match value {
@@ -106,6 +116,21 @@ impl Shown {
     pub(crate) fn hiding(self) -> Option<Shown> {
         (self.hides_numbers || self.hides_text).then_some(Shown { digits: 0, time: false, ..self })
     }
+}
+
+/// Whether text has the colour of its background, such as white on white or black on black.
+fn has_no_contrast(style: &Style) -> bool {
+    /// The largest difference in a channel that a reader does not notice.
+    const UNNOTICED: u8 = 8;
+
+    let channels = |color: Color| [color.red, color.green, color.blue];
+    let text = style.font.as_ref().and_then(|font| font.color).map_or([0; 3], channels);
+    let background = match style.fill.as_ref().map(|fill| (fill.pattern, fill.foreground_color)) {
+        None | Some((FillPattern::None, _)) => [u8::MAX; 3],
+        Some((FillPattern::Solid, Some(color))) => channels(color),
+        Some(_) => return false,
+    };
+    text.iter().zip(background).all(|(own, behind)| own.abs_diff(behind) <= UNNOTICED)
 }
 
 /// For each section of a format, whether it shows nothing. There is at least one.

@@ -218,10 +218,7 @@ fn of_excel(
     };
     let since_1904 = book.has_1904_epoch();
     let mut cells = book.worksheet_cells_reader(&sheet.name).map_err(of_xlsx)?;
-    let formats = cells.styles().iter().map(|style| style.number_format.as_ref());
-    let shown: Vec<Shown> = formats
-        .map(|format| format.map_or(Shown::default(), |f| Shown::of_format(&f.format_code)))
-        .collect();
+    let shown: Vec<Shown> = cells.styles().iter().map(Shown::of_style).collect();
     // The list of merged cells follows all cells, and few sheets have cells merged over several
     // rows. So the cells are first read without it.
     let mut first = grid(Vec::new())?;

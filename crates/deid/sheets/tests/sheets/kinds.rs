@@ -185,6 +185,11 @@ fn excel_hides_what_is_too_small_to_read() {
 
 /// A workbook whose cell B2 and whole third row have a number format.
 fn excel_formatted(format: &str, before: &str) -> Vec<u8> {
+    excel_styled(before, |styles| styles.replace(r"yyyy\-mm\-dd", format))
+}
+
+/// A workbook whose cell B2 and whole third row have the second style, after `edit`.
+fn excel_styled(before: &str, edit: impl Fn(&str) -> String) -> Vec<u8> {
     let row = |styles: [u8; 3]| {
         let cells = styles.map(|style| format!(r#"<c s="{style}"><v>1</v></c>"#));
         format!("<row>{}</row>", cells.concat())
@@ -196,7 +201,7 @@ fn excel_formatted(format: &str, before: &str) -> Vec<u8> {
             *content =
                 format!("<worksheet><sheetData>{before}{rows}</sheetData></worksheet>").into();
         } else if name.ends_with("styles.xml") {
-            *content = String::from_utf8_lossy(content).replace(r"yyyy\-mm\-dd", format).into();
+            *content = edit(&String::from_utf8_lossy(content)).into();
         }
     }
     packed(&parts)
@@ -211,6 +216,31 @@ fn excel_hides_by_a_format_that_shows_nothing() {
         for format in ["0;-0;;@", "[=0];General", "0.0", "General"] {
             assert_eq!(hidden(&excel_formatted(format, before)), (vec![], String::new()));
         }
+    }
+}
+
+#[test]
+fn excel_hides_text_in_the_colour_of_its_background() {
+    let solid =
+        |color: &str| format!("<patternFill patternType='solid'><fgColor {color}/></patternFill>");
+    let none = "<patternFill patternType='none'/>".to_owned();
+    for (font, fill, is_hidden) in [
+        ("rgb='FFFFFFFF'", none.clone(), true),
+        ("theme='0'", none.clone(), true),
+        ("theme='1'", solid("rgb='FF000000'"), true),
+        ("theme='0'", solid("rgb='FF1F4E79'"), false),
+        ("rgb='FFA6A6A6'", none, false),
+    ] {
+        let book = excel_styled("", |_| {
+            format!(
+                "<styleSheet><fonts><font></font><font><color {font}/></font></fonts>\
+                 <fills><fill><patternFill patternType='none'/></fill><fill>{fill}</fill></fills>\
+                 <cellXfs><xf fontId='0' fillId='0'/><xf fontId='1' fillId='1'/></cellXfs>\
+                 </styleSheet>"
+            )
+        });
+        let expected = if is_hidden { (vec![2], "B".into()) } else { (vec![], String::new()) };
+        assert_eq!(hidden(&book), expected, "{font} on {fill}");
     }
 }
 
