@@ -91,7 +91,7 @@ fn is_telling(part: &str, format: Format) -> bool {
     before_pseudonym(part).is_none() && could_identify(part, holds_documents(format))
 }
 
-/// Whether the path of a table with a single patient has that patient's `number`, or names a person.
+/// Whether the path of one patient's table has that patient's `number`, or names a person.
 pub fn is_named_after(name: &str, number: &str) -> bool {
     let (path, _) = split_extension(name);
     let own = tokens(number);
