@@ -282,7 +282,6 @@ fn read_whole(
     check_whole_files(folder, &schema)?;
     let source = Dataset::read(folder, &schema)?;
     let of_records = RecordPatients::read(&source, &patient)?;
-    of_records.check_table_names(&source.schema)?;
     let ids = of_records.by_file();
     let without_patient = |at: usize| {
         let runs = of_records.runs(at).filter(|(_, id)| id.is_none());

@@ -1,6 +1,5 @@
 //! No recipient learns a patient's name or number from the name of a file.
 
-use medveil_custodian::source_check;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_ledger::RequestId;
 use medveil_ledger::state::dataset::Dataset;
@@ -72,14 +71,14 @@ fn bundles_that_were_registered_under_such_names_are_renamed_in_a_new_version() 
 }
 
 #[test]
-fn a_table_that_is_named_after_its_only_patient_is_refused() {
-    let world = World::new(PATIENTS);
-    let check = || source_check::check(&world.settings(), &world.settings().datasets[0]);
-    let path = |name: &str| world.home.path().join("data").join(name);
-    std::fs::write(path("visits_20240301.csv"), table([7])).unwrap();
-    assert_eq!(check().unwrap().files.len(), 2);
-
-    std::fs::rename(path("visits_20240301.csv"), path("visits_P0007.csv")).unwrap();
-    let refusal = format!("{:?}", check().unwrap_err());
-    assert!(refusal.contains("named after their patient: 1") && !refusal.contains("P0007"));
+fn no_release_has_a_table_that_is_named_after_its_only_patient() {
+    for (name, is_released) in [("visits_20240301.csv", true), ("visits_P0007.csv", false)] {
+        let world = World::new(PATIENTS);
+        std::fs::write(world.home.path().join("data").join(name), table([7])).unwrap();
+        let world = world.consenting(1..=PATIENTS);
+        let request = world.granted();
+        let turn = format!("{:?}", world.keeper().turn().unwrap());
+        assert_eq!(world.posted(request).is_some(), is_released, "{turn}");
+        assert_eq!(turn.contains("custodian.source"), !is_released, "{turn}");
+    }
 }
