@@ -72,10 +72,11 @@ fn bundles_that_were_registered_under_such_names_are_renamed_in_a_new_version() 
 
 #[test]
 fn no_release_has_a_table_that_is_named_after_its_only_patient() {
-    for (name, is_released) in [("visits_20240301.csv", true), ("visits_P0007.csv", false)] {
-        let world = World::new(PATIENTS);
-        std::fs::write(world.home.path().join("data").join(name), table([7])).unwrap();
-        let world = world.consenting(1..=PATIENTS);
+    for (name, is_released) in [("labs_20240301.csv", true), ("labs_P0007.csv", false)] {
+        let world = World::new(30);
+        let labs = format!("patient_id,glucose\n{},5.5\n", patient(7));
+        std::fs::write(world.home.path().join("data").join(name), labs).unwrap();
+        let world = world.consenting(1..=30);
         let request = world.granted();
         let turn = format!("{:?}", world.keeper().turn().unwrap());
         assert_eq!(world.posted(request).is_some(), is_released, "{turn}");
