@@ -168,8 +168,12 @@ def test_identifiers_and_patients_are_found_across_tables(frames, shuffled, visi
     tables, known = {"visits": visits, "labs": pyarrow.table(labs)}, tmp_path / "staff.txt"
     known.write_text("Tansy Reed\n")
     plan, out = medveil.Plan("gbt-37964-enclave"), tmp_path / "out"
-    release = medveil.spark.deidentify(frames(tables), plan, key, out=out, known=known)
-    assert_same(release, plan.apply(tables, key=key, known=known))
+    # Free text stays out of a draft until a person has answered for it.
+    note = '{ name = "note", kind = "free-text", known-as = "chart", confirmed-by = "Lin" }'
+    answer = f'version = 4\n[[table]]\nfile = "labs.parquet"\ncolumns = [{note}]'
+    options = {"known": known, "schema": medveil.Schema.from_text(answer)}
+    release = medveil.spark.deidentify(frames(tables), plan, key, out=out, **options)
+    assert_same(release, plan.apply(tables, key=key, **options))
 
     joined = written(out / "labs.parquet").join(written(out / "visits.parquet"), "visit_id")
     assert joined["collected_date"] == joined["admission_date"]
