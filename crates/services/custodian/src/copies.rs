@@ -58,7 +58,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let storage =
             self.storage(dataset).map_err(|reason| CustodianError::Job(reason.to_string()))?;
         let partial = self.copies_folder(dataset).join("sealing.partial");
-        let modified = copy.metadata().and_then(|it| it.modified()).map_err(file_fault(&copy))?;
+        let modified =
+            copy.metadata().and_then(|metadata| metadata.modified()).map_err(file_fault(&copy))?;
 
         // A damaged copy must not keep the custodian from serving the other versions.
         if let Err(error) = SealedNames::hide(&copy, Binding::FILE, &storage, &partial) {

@@ -150,7 +150,7 @@ impl Study {
             if refusers.contains(key) {
                 withdrawn.insert(pseudonym.as_str());
             } else {
-                let facts = [number, name, birth].map(|it| it.replace(['\r', '\n', '\t'], " "));
+                let facts = [number, name, birth].map(|fact| fact.replace(['\r', '\n', '\t'], " "));
                 file.append(format!("{key:016x} {pseudonym} {}\n", facts.join("\t")).as_bytes())?;
             }
         }

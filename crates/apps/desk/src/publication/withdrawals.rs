@@ -187,7 +187,9 @@ mod tests {
             is_new: false,
             found_by: "nhs_number".into(),
             patients: Vec::from_iter(
-                numbers.iter().map(|it| Patient { number: (*it).into(), ..Patient::default() }),
+                numbers
+                    .iter()
+                    .map(|number| Patient { number: (*number).into(), ..Patient::default() }),
             ),
             doubtful: Vec::new(),
         };

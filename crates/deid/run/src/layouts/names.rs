@@ -237,8 +237,9 @@ mod tests {
 
     fn proposed(files: &str) -> String {
         let files = Vec::from_iter(files.split(' ').map(|file| (file, true)));
-        let names =
-            resolve_claims(candidates(&files).into_iter().map(|it| Some((it?, false))).collect());
+        let names = resolve_claims(
+            candidates(&files).into_iter().map(|name| Some((name?, false))).collect(),
+        );
         Vec::from_iter(names.into_iter().map(|name| name.unwrap_or("-".into()))).join(" ")
     }
 

@@ -50,7 +50,8 @@ fn is_own_code(draft: &Draft, at: usize) -> bool {
     }
 
     let mut ages = draft.fields.iter().filter(|field| tells_age(field) && is_varied(field));
-    let mut sexes = draft.fields.iter().filter(|it| it.verdict.column.kind == Some(Kind::Sex));
+    let mut sexes =
+        draft.fields.iter().filter(|field| field.verdict.column.kind == Some(Kind::Sex));
     if !ages.any(|age| is_fixed_by(age, code)) || !sexes.all(|sex| is_fixed_by(sex, code)) {
         return false;
     }
