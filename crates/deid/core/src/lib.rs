@@ -16,7 +16,7 @@
 //! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
 //! | [`account`] | what finally became of the values of each variable |
 //! | [`content`] | counts of the results, concepts and texts that a release lacks |
-//! | [`receipt`], [`merkle`] | the proof that binds input, plan and output |
+//! | [`receipt`], [`merkle`], [`spans`] | the proof that binds input, plan and output |
 
 #[macro_use]
 mod macros;
@@ -60,6 +60,7 @@ pub mod relabel;
 pub mod rounding;
 mod sha256;
 mod sm3;
+pub mod spans;
 pub mod study;
 pub mod text_issues;
 pub mod workload;

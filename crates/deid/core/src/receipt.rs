@@ -118,6 +118,9 @@ pub struct Receipt {
     /// The root over the roots of the output files.
     #[serde(with = "hex_hash")]
     pub output_root: Hash,
+    /// The root over the run's decisions. Releases up to version 0.4 have recorded none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub decisions_root: Option<HexHash>,
     /// The risk figures before and after.
     pub risk: Value,
     /// The utility figures.
@@ -132,6 +135,10 @@ pub struct Receipt {
     #[serde(with = "hex_hash")]
     pub mac: Hash,
 }
+
+/// A hash that JSON has in hexadecimal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HexHash(#[serde(with = "hex_hash")] pub Hash);
 
 /// The part of a receipt for one file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -190,6 +197,8 @@ pub struct Draft<'a> {
     pub linked: Vec<Joined>,
     /// The earlier releases that were considered.
     pub earlier: Option<Earlier>,
+    /// The root over the run's decisions.
+    pub decisions_root: Hash,
 }
 
 impl Draft<'_> {
@@ -213,6 +222,7 @@ impl Draft<'_> {
             day: Some(self.study.day().to_iso()),
             input_root: dataset_root(suite, &self.files, |file| &file.input),
             output_root: dataset_root(suite, &self.files, |file| &file.output),
+            decisions_root: Some(HexHash(self.decisions_root)),
             files: self.files,
             risk: self.risk,
             utility: with_schema(self.utility, self.study),
@@ -560,6 +570,7 @@ mod tests {
             utility: Value::Null,
             linked: Vec::new(),
             earlier: None,
+            decisions_root: [2; 32],
         }
         .seal()
     }

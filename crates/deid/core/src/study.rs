@@ -21,7 +21,7 @@
 //!
 //! So the key file is as sensitive as the raw data.
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -51,6 +51,7 @@ use crate::plan::Plan;
 pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
 use crate::record_set::RecordSet;
 use crate::refusers::Refusers;
+use crate::spans::CleanedText;
 use crate::utility::Task;
 use crate::workload::WorkloadTrial;
 
@@ -195,6 +196,7 @@ pub struct Study {
     suite: Suite,
     root: Zeroizing<[u8; 32]>,
     seed: Zeroizing<[u8; 32]>,
+    private_key: Option<Zeroizing<[u8; 32]>>,
     day: Date,
     codes: Option<Arc<CodeTable>>,
     used: Arc<UsedCodes>,
@@ -264,6 +266,7 @@ impl Study {
             suite,
             root,
             seed,
+            private_key: None,
             day: FIRST_DAY,
             codes,
             used,
@@ -459,6 +462,20 @@ impl Study {
     /// The keyed pseudorandom function for one purpose.
     pub fn prf(&self, purpose: &[&str]) -> Prf {
         Prf::new(self.suite, &self.subkey(purpose))
+    }
+
+    /// Replaces the key of the run's decisions. An auditor learns the study's key, but not this one.
+    #[must_use]
+    pub fn with_private_key(self, key: [u8; 32]) -> Self {
+        Study { private_key: Some(Zeroizing::new(key)), ..self }
+    }
+
+    /// The function under which the run's decisions are salted and encrypted.
+    pub fn private_prf(&self) -> Prf {
+        match &self.private_key {
+            Some(key) => Prf::new(self.suite, key),
+            None => self.prf(&["private"]),
+        }
     }
 
     /// The key of all random choices for the records of one file.
@@ -718,6 +735,7 @@ impl NoiseKey {
             key: OnceCell::new(),
             told: OnceCell::new(),
             known: OnceCell::new(),
+            cleaned: RefCell::default(),
         }
     }
 
@@ -795,6 +813,7 @@ pub struct Record<'a> {
     told: OnceCell<Vec<(Kind, String)>>,
     /// `told`, ready for searching.
     pub(crate) known: OnceCell<Arc<medveil_notes::Known>>,
+    cleaned: RefCell<Vec<CleanedText>>,
 }
 
 impl Record<'_> {
@@ -812,6 +831,16 @@ impl Record<'_> {
     /// The identifiers of people that the record was [told](Record::tell).
     pub fn told(&self) -> &[(Kind, String)] {
         self.told.get().map_or(&[], Vec::as_slice)
+    }
+
+    /// Notes the spans that were replaced in one of the record's texts.
+    pub fn note_cleaned(&self, text: CleanedText) {
+        self.cleaned.borrow_mut().push(text);
+    }
+
+    /// Takes the spans that were [noted](Record::note_cleaned) so far.
+    pub fn take_cleaned(&self) -> Vec<CleanedText> {
+        self.cleaned.take()
     }
 
     /// The file of the record, and its index there.

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
+use medveil_decisions::{FileAccount, Recorder};
 use medveil_deid_core::account::Amendments;
 use medveil_deid_core::assess::Assessment;
 use medveil_deid_core::file_keys::FileKeys;
@@ -67,11 +68,17 @@ pub(super) struct SourceTask<'a> {
     pub(super) source: &'a Source,
     pub(super) keys: &'a FileKeys,
     pub(super) place: Place<'a>,
+    pub(super) recorder: &'a Recorder,
     /// Whether a note file is emptied, whatever its rule says.
     pub(super) removes_notes: bool,
 }
 
 impl SourceTask<'_> {
+    /// The account of the source, from which its counts and decisions come.
+    pub(super) fn account(&self) -> FileAccount<'_> {
+        FileAccount::new(self.recorder, &self.source.name)
+    }
+
     /// Writes a file whose records come in the order of the plan. `ordered` is false for a file of
     /// a single record.
     pub(super) fn write<T>(

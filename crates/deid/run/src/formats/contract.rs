@@ -1,5 +1,6 @@
 //! The contract of a format in a run: recognising its files, scanning, hashing and releasing them.
 
+use medveil_decisions::fields::FieldReader;
 use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::{Job, Side};
@@ -146,11 +147,37 @@ pub(super) trait FileFormat: Sync {
         Ok(None)
     }
 
+    /// Binds the plan for checking `sources`, which are all of this format. `None` for tables.
+    fn reading(
+        &self,
+        _: &Request<'_>,
+        _sources: &[&Source],
+        _: &Job<'_>,
+    ) -> Result<Option<Box<dyn FormatReading>>, DatasetError> {
+        Ok(None)
+    }
+
     /// The access to single records; `None` if a consortium cannot register such files.
     fn access(&'static self) -> Option<&'static dyn RecordAccess> {
         None
     }
 }
+
+/// How the checker reads the files of a format that is no table.
+pub(crate) trait FormatReading: Sync {
+    /// The records of a source or of its release, in their order.
+    fn records<'a>(
+        &'a self,
+        file: &'a Source,
+        job: &'a Job<'a>,
+    ) -> Result<Records<'a>, FormatError>;
+
+    /// A reader for the records of a source and of its release.
+    fn fields<'a>(&'a self, source: &'a Source) -> Box<dyn FieldReader + 'a>;
+}
+
+/// The bytes of each record, as its leaf covers them.
+pub(crate) type Records<'a> = Box<dyn Iterator<Item = Result<Vec<u8>, FormatError>> + Send + 'a>;
 
 impl Format {
     /// The format that a receipt or a schema describes; `None` if this version does not know it.
@@ -206,6 +233,15 @@ impl Format {
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError> {
         self.contract().hash(source, written, leaves, suite, job)
+    }
+
+    pub(crate) fn reading(
+        self,
+        request: &Request<'_>,
+        sources: &[&Source],
+        job: &Job<'_>,
+    ) -> Result<Option<Box<dyn FormatReading>>, DatasetError> {
+        self.contract().reading(request, sources, job)
     }
 
     pub(crate) fn begin(

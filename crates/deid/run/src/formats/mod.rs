@@ -46,6 +46,7 @@ pub(super) mod statistical;
 pub(super) mod text_names;
 pub(super) mod texts;
 
+pub(crate) use contract::FormatReading;
 pub use contract::{Extent, Facts, Structure};
 pub use layout::{Layout, MAX_RECORD, Placed, RecordAccess, RecordFault, RecordIndex};
 

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use medveil_decisions::Recorded;
 use medveil_deid_core::assess::{Assessment, Earlier, Joined, Measurement, required_class};
 use medveil_deid_core::delivery::Delivered;
 use medveil_deid_core::receipt::FileReceipt;
@@ -36,6 +37,7 @@ pub(super) struct Check<'a> {
     pub(super) details: ReleaseDetails,
     pub(super) measurement: Measurement,
     pub(super) delivered: Option<Delivered>,
+    pub(super) decisions: Recorded,
 }
 
 impl<'a> Check<'a> {
@@ -114,6 +116,7 @@ impl<'a> Check<'a> {
             details,
             measurement,
             delivered,
+            decisions: release.decisions,
         })
     }
 }

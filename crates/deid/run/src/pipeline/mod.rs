@@ -13,6 +13,7 @@
 
 mod bound_plan;
 mod check;
+mod decisions;
 mod inputs;
 mod profile;
 mod receipt;

@@ -5,6 +5,7 @@ use medveil_deid_core::receipt::{Draft, FileReceipt};
 use serde_json::Value;
 
 use super::check::Check;
+use super::decisions;
 use crate::error::DatasetError;
 use crate::request::{Figures, Released, RunOutcome};
 use crate::study_record::StudyRecord;
@@ -45,6 +46,7 @@ pub(super) fn seal(
         utility,
         linked,
         earlier,
+        decisions_root: check.decisions.root,
     }
     .seal();
     let report = report.bound_to(receipt.input_root, receipt.output_root);
@@ -55,6 +57,7 @@ pub(super) fn seal(
         residual::check(request.plan, &schema.extract, sources, folder, documents, job)
     });
     searched?;
+    decisions::write(&check.decisions, request.study, folder)?;
     synced.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;
     let (risk, utility) = (by_file(&Assessment::risk_json), by_file(&Assessment::utility_json));
     let released = Released {

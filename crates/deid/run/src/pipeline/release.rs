@@ -5,6 +5,7 @@ use std::mem::take;
 use std::path::Path;
 use std::sync::Arc;
 
+use medveil_decisions::{Recorded, Recorder};
 use medveil_deid_core::account::Amendments;
 use medveil_deid_core::action::PseudonymSpaces;
 use medveil_deid_core::assess::{Assessment, Measurement, required_class};
@@ -19,6 +20,7 @@ use medveil_table::{LocalRecoding, Protection, TableContext, TableOutcome};
 use medveil_words::Words;
 
 use super::bound_plan::BoundPlan;
+use super::decisions;
 use super::recoding::{Recoding, recodes_formats};
 use super::schema::Schema;
 use crate::account::Account;
@@ -57,6 +59,7 @@ pub(super) struct Release<'a> {
     pub(super) earlier: EarlierReleases,
     pub(super) measurement: Measurement,
     pub(super) succession: Succession,
+    pub(super) decisions: Recorded,
     /// Whether the risk is above the limit only because of formats that the plan cannot recode,
     /// or of derived columns that the steward has overruled.
     pub(super) formats_exceed_limit: bool,
@@ -102,7 +105,8 @@ impl<'a> Release<'a> {
             let stored = schema.sources.files.iter().flat_map(|source| &source.stored);
             stored.for_each(|table| table.free_when_written());
         }
-        let mut writer = ReleaseWriter::new(recoding, least_class, folder);
+        let recorder = decisions::recorder(&recoding, folder)?;
+        let mut writer = ReleaseWriter::new(recoding, recorder, least_class, folder);
         for at in writer.recoding.bound.tables.order() {
             let (mut report, mut receipt) = writer.write(at)?;
             review.add_warnings(&receipt, &mut report);
@@ -224,6 +228,7 @@ impl PatientTracking {
 /// A release while it is written.
 struct ReleaseWriter<'a> {
     recoding: Recoding<'a>,
+    recorder: Recorder,
     least_class: Option<u64>,
     folder: &'a Path,
     tracking: PatientTracking,
@@ -241,7 +246,12 @@ struct ReleaseWriter<'a> {
 }
 
 impl<'a> ReleaseWriter<'a> {
-    fn new(mut recoding: Recoding<'a>, least_class: Option<u64>, folder: &'a Path) -> Self {
+    fn new(
+        mut recoding: Recoding<'a>,
+        recorder: Recorder,
+        least_class: Option<u64>,
+        folder: &'a Path,
+    ) -> Self {
         let schema = recoding.bound.schema;
         let Request { plan, study, .. } = schema.request();
         let newcomers = recoding.succession.labelling().map(|all| all.labels.newcomers());
@@ -260,6 +270,7 @@ impl<'a> ReleaseWriter<'a> {
             amendments: recoding.bound.formats.count_amendments(plan),
             account: Account::new(plan, schema.sources.files.len()),
             recoding,
+            recorder,
             least_class,
             folder,
             tracking: PatientTracking::new(&schema.request(), schema.sources.files.len()),
@@ -283,7 +294,8 @@ impl<'a> ReleaseWriter<'a> {
         }
         if let Some(format) = bound.formats.of(source.format) {
             let removes_notes = self.revealing_notes.is_some_and(|notes| !notes.are_needed);
-            let task = SourceTask { request, source, keys: &terms.keys, place, removes_notes };
+            let (keys, recorder) = (&terms.keys, &self.recorder);
+            let task = SourceTask { request, source, keys, place, recorder, removes_notes };
             let changes = format.release(&task, &terms.job(job))?;
             return Ok(self.add_records(request, at, source, changes));
         }
@@ -425,6 +437,13 @@ impl<'a> ReleaseWriter<'a> {
         details.unused_rules = idle_rules(request.plan, Vec::from_iter(columns), &others);
         details.unused_rules.retain(|rule| !used_rules.contains(rule));
         Ok(Release {
+            decisions: decisions::finish(
+                self.recorder,
+                schema,
+                local.as_ref(),
+                &succession,
+                folder,
+            )?,
             formats_exceed_limit: (tables_meet_limit || is_overruled)
                 && measurement.excess().is_some(),
             schema,

@@ -396,6 +396,10 @@ impl Succession {
         self.labelling.as_ref().map_or(&[], |labelling| &labelling.waiting)
     }
 
+    pub(crate) fn earlier_deliveries(&self) -> u32 {
+        self.before.deliveries
+    }
+
     /// The number of patients whom the recipient already has.
     pub(crate) fn delivered_patients(&self) -> u64 {
         self.before.roll.patients().count() as u64

@@ -86,6 +86,17 @@ impl FrozenLabels {
         later.map(|member| member.patient).collect()
     }
 
+    /// The sorted keys of the patients whose labels may no longer cover their values.
+    pub fn corrected(&self) -> Vec<u64> {
+        let corrected = self.members.iter().filter(|member| member.is_corrected);
+        corrected.map(|member| member.patient).collect()
+    }
+
+    /// The number of patients whom the last delivery lacks.
+    pub fn absent_patients(&self) -> u64 {
+        self.members.iter().filter(|member| !member.is_present).count() as u64
+    }
+
     /// The intake of the next newcomers.
     pub(crate) fn next_intake(&self) -> u32 {
         self.classes.iter().map(|class| class.intake + 1).max().unwrap_or(0)
