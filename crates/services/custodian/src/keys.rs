@@ -6,6 +6,8 @@
 //!
 //!  key, seed --+--> study of the release --> pseudonyms · offsets · noise · leaves
 //!              \--> commitment, on the ledger
+//!
+//!  study of the label --HKDF (request, dataset)--> private key --> decisions of each version
 //! ```
 //!
 //! If the release was made with a list of known people, the commitment covers that list too.
@@ -20,7 +22,7 @@ use std::sync::Arc;
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_ledger::state::dataset::HashSuite;
 use medveil_ledger::{DatasetId, Digest, ReleaseId, RequestId, Slug};
 use medveil_table::Order;
@@ -33,6 +35,8 @@ use crate::project::continuation;
 pub(crate) struct ReleaseKeys {
     pub(crate) key: [u8; 32],
     pub(crate) seed: [u8; 32],
+    /// The secret behind the keys of the decisions. Only the owner has it.
+    private: Option<[u8; 32]>,
     /// The key with the list of known people, if there is a list.
     #[zeroize(skip)]
     knowing: Option<MasterKey>,
@@ -49,14 +53,16 @@ impl std::fmt::Debug for ReleaseKeys {
 
 impl ReleaseKeys {
     pub(crate) fn new(key: [u8; 32], seed: [u8; 32]) -> Self {
-        ReleaseKeys { key, seed, knowing: None, first: None }
+        ReleaseKeys { key, seed, private: None, knowing: None, first: None }
     }
 
     /// Derives the secrets for a request and a dataset from the dataset's key.
     pub(crate) fn derive(dataset: &Study, request: RequestId, id: DatasetId) -> Self {
         let (request, id) = (request.to_string(), id.to_string());
         let of = |what: &str| *dataset.subkey(&[what, &request, &id]);
-        ReleaseKeys::new(of("release-key"), of("release-seed"))
+        let mut keys = ReleaseKeys::new(of("release-key"), of("release-seed"));
+        keys.private = Some(of("release-private"));
+        keys
     }
 
     /// Adds the people whom `clean-text` looks for.
@@ -93,6 +99,15 @@ impl ReleaseKeys {
     /// The same study, if `key` is [`ReleaseKeys::master`] with codes.
     pub(crate) fn study_under(&self, key: &MasterKey, release: ReleaseId, suite: Suite) -> Study {
         Study::new(key, &self.first_release(release).to_string(), suite, Some(self.seed))
+    }
+
+    /// Gives a study the key of one version's decisions. They are about all patients, so the two
+    /// secrets that an auditor learns must not open them.
+    pub(crate) fn deciding(&self, study: Study, release: ReleaseId, version: u64) -> Study {
+        let Some(private) = &self.private else { return study };
+        let parts: [&[u8]; 3] = [b"decisions", &release.0, &version.to_be_bytes()];
+        let key = Prf::new(study.suite(), private).tag(&parts);
+        study.with_private_key(key)
     }
 
     /// The ledger's commitment to both secrets, and to the list. So an owner cannot explain a

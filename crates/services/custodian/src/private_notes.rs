@@ -1,6 +1,7 @@
 //! Stores the [private part](Private) of each version of a release.
 //!
-//! It has names and patient numbers, so it is sealed like the copies of its dataset.
+//! It has names and patient numbers, so it is sealed like the copies of its dataset. Beside it lie
+//! the version's decisions, which the run has sealed itself.
 
 use std::fs;
 use std::io;
@@ -13,10 +14,12 @@ use medveil_scratch::{Seal, Storage};
 
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
+use crate::files::remove;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, latest};
 use crate::progress::Progress;
 use crate::reason::Reason;
+use crate::release::Target;
 use crate::run::Private;
 use crate::store::{Job, JobKind};
 use crate::vault::Vault;
@@ -24,6 +27,24 @@ use crate::vault::Vault;
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(crate) fn private_path(&self, id: ReleaseId, version: u64) -> PathBuf {
         self.releases(id).join(format!("{version}{ENDING}"))
+    }
+
+    pub(crate) fn decisions_path(&self, id: ReleaseId, version: u64) -> PathBuf {
+        self.releases(id).join(format!("{version}.decisions"))
+    }
+
+    /// Moves the decisions out of the folder that is delivered. Those of a preview are removed.
+    pub(crate) fn take_decisions(&self, target: &Target<'_>) -> Result<(), CustodianError> {
+        let written = target.folder.join(medveil_decisions::FILE_NAME);
+        if target.is_preview {
+            return remove(&written);
+        }
+
+        // Without them the owner cannot answer a challenge, so they must outlast a power cut.
+        let synced = fs::OpenOptions::new().write(true).open(&written);
+        synced.and_then(|file| file.sync_all()).map_err(file_fault(&written))?;
+        let kept = self.decisions_path(target.id, target.version);
+        fs::rename(&written, &kept).map_err(file_fault(&kept))
     }
 
     pub(crate) fn write_private(

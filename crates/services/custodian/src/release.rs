@@ -219,7 +219,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (id, version) = (ReleaseId(job.id), job.version);
         let members = self.store.members(id, version)?;
         // INVARIANT: a crash from here on begins again, with a new version in custody.
-        let [_, custody, _] = self.leftovers(id, version);
+        let [_, custody, ..] = self.leftovers(id, version);
         remove(&custody)?;
         let mut progress = Progress::new(made.request, made.dataset);
         progress.held_back = made.held_back;
@@ -242,7 +242,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Removes the files of a version that was not posted, and begins again with the first step.
     pub(crate) fn restart(&self, job: &mut Job, progress: &mut Progress) -> Result<(), JobError> {
         let id = ReleaseId(job.id);
-        let [folder, custody, _] = self.leftovers(id, job.version);
+        let [folder, custody, ..] = self.leftovers(id, job.version);
         remove(&folder)?;
         remove(&custody)?;
         *progress = Progress::new(progress.request, progress.dataset);
@@ -398,6 +398,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if posted_root.is_some_and(|root| root != made.root) {
             return Err(not_the_posted_one().into());
         }
+        self.take_decisions(&target)?;
 
         let engine = if spans_numbers { mark_patient_index(engine()) } else { engine() };
         let k = LocalRecoding::frozen_class_size(&plan).filter(|_| !is_preview);
@@ -482,10 +483,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// The files of a version of a release: its folder, the number of its version in custody, and
-    /// the private part that is not released.
-    pub(crate) fn leftovers(&self, id: ReleaseId, version: u64) -> [PathBuf; 3] {
+    /// the private part and the decisions, which are not released.
+    pub(crate) fn leftovers(&self, id: ReleaseId, version: u64) -> [PathBuf; 4] {
         let custody = self.releases(id).join(format!("{version}.custody"));
-        [self.release_folder(id, version), custody, self.private_path(id, version)]
+        let private = self.private_path(id, version);
+        [self.release_folder(id, version), custody, private, self.decisions_path(id, version)]
     }
 
     /// Puts the folder of a version into custody, unless it is already there. It replaces a version
@@ -499,7 +501,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let label = custody_label(id);
         let object = CustodyId::derive(self.ledger.chain(), self.ledger.organisation(), label);
         let kept = latest::<Custody>(&self.ledger, &object)?.map_or(0, |kept| kept.version);
-        let [_, path, _] = self.leftovers(id, version);
+        let [_, path, ..] = self.leftovers(id, version);
         // The number of the object's next version is noted before that version is made.
         let next = match fs::read_to_string(&path).ok().and_then(|text| text.parse::<u64>().ok()) {
             Some(noted) if noted >= kept => noted.max(1),

@@ -418,7 +418,7 @@ pub(crate) fn deidentify(
         plan,
         key: &key,
         study: &keys
-            .study_under(&key, release, suite)
+            .deciding(keys.study_under(&key, release, suite), release, version)
             .in_year_of(time_ms / 1_000)
             .following(models.precedent())
             .with_register(register)
