@@ -79,6 +79,7 @@ pub struct Side {
     #[serde(with = "crate::merkle::hex_hash")]
     pub root: Hash,
     /// The roots of blocks of records, which show where two files differ.
+    #[serde(default)]
     pub checkpoints: Checkpoints,
 }
 

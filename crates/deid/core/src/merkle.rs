@@ -229,6 +229,22 @@ impl Checkpoints {
         Checkpoints { level: self.level, roots: (0..).zip(&self.roots).map(masked).collect() }
     }
 
+    /// The checkpoints of the same tree at `level`. Those of a higher level stay as they are.
+    #[must_use]
+    pub fn at_level(&self, level: u32, suite: Suite) -> Checkpoints {
+        Checkpoints { level: level.max(self.level), roots: self.folded(level, suite) }
+    }
+
+    /// The finest checkpoints of the same tree that have at most `most` roots.
+    #[must_use]
+    pub fn at_most(&self, most: usize, suite: Suite) -> Checkpoints {
+        let mut fewer = self.clone();
+        while fewer.roots.len() > most {
+            fewer = fewer.at_level(fewer.level + 1, suite);
+        }
+        fewer
+    }
+
     fn folded(&self, level: u32, suite: Suite) -> Vec<Hash> {
         let mut roots = self.roots.clone();
         for _ in self.level..level {

@@ -2,23 +2,23 @@
 //!
 //! A [`Receipt`] accompanies its release. By digest, commitment or Merkle root, it binds the plan,
 //! the version of the engine, the key and the seed (without revealing them). It also binds every
-//! input and output record in order, the counts, and the figures of risk and utility.
+//! input and output record in order, the run's decisions, the data dictionary, the counts, and the
+//! figures of risk and utility.
 //!
 //! - Anyone with the release can check that it is the one in the receipt. The receipt has the key
 //!   for the leaves of the *output*, because whoever has that key has the output anyway. A ledger
 //!   only gets the roots.
 //! - The key for the leaves of the *input* is derived from the master key. Without it, the root
 //!   reveals nothing about the input.
-//! - With the raw data and the key, the plan can be run again and compared
+//! - With the raw data and the key, each released value can be checked against its source
 //!   (`medveil verify --raw --key`). The whole receipt has a MAC. So it is also noticed if a
 //!   receipt was changed consistently.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Not;
 use std::sync::Arc;
 
 use medveil_errors::{Coded, parser_error};
-use medveil_schema::{Schema, Table};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -35,11 +35,15 @@ use crate::plan::{Plan, canonical};
 use crate::search::Searched;
 use crate::study::{MasterKey, Prf, Study, Suite};
 
-mod compact;
 mod earlier;
+mod schema;
+mod text;
 
 /// The format's name, in the field `format`.
-pub const FORMAT: &str = "medveil-receipt-v1";
+pub const FORMAT: &str = "medveil-receipt-v2";
+
+/// The format of Medveil 0.1 to 0.4. It binds neither decisions nor the data dictionary.
+pub const FORMAT_V1: &str = "medveil-receipt-v1";
 
 /// The name of the engine, in receipts and on the ledger. Programs with the same engine make the
 /// same release of the same data, plan, key and seed.
@@ -78,7 +82,7 @@ pub const MAX_DETAILED_FILES: usize = 1_000;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Receipt {
-    /// [`FORMAT`].
+    /// [`FORMAT`] or [`FORMAT_V1`].
     pub format: String,
     /// Whether the files are a draft, which must not be shared. See also [`Receipt::is_draft`].
     #[serde(default, skip_serializing_if = "Not::not")]
@@ -118,9 +122,12 @@ pub struct Receipt {
     /// The root over the roots of the output files.
     #[serde(with = "hex_hash")]
     pub output_root: Hash,
-    /// The root over the run's decisions. Releases up to version 0.4 have recorded none.
+    /// The root over the run's decisions. Only a receipt in [`FORMAT_V1`] has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub decisions_root: Option<HexHash>,
+    /// SHA-256 of each file of the data dictionary, by its name. Empty in [`FORMAT_V1`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub dictionary_sha256: BTreeMap<String, HexHash>,
     /// The risk figures before and after.
     pub risk: Value,
     /// The utility figures.
@@ -154,8 +161,12 @@ pub struct FileReceipt {
     pub output: Side,
     /// The number of dropped records.
     pub dropped: u64,
-    /// The effect of each rule.
+    /// The effect of each rule. Empty if the file is [`like`](Self::like) another.
     pub rules: Vec<RuleReceipt>,
+    /// The index of the file that stands for this one among many similar files. The same rules
+    /// have met both.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub like: Option<usize>,
     /// The generalisation of the quasi-identifiers after the rules. `None` if the plan doesn't ask
     /// for one, or if the format cannot be searched.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -163,6 +174,13 @@ pub struct FileReceipt {
     /// The columns that identify the patients. A later release is compared by them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub patients: Option<PatientColumns>,
+}
+
+impl FileReceipt {
+    /// The entry among `files` that lists the rules of this one. Its counts are its own.
+    pub fn detailed<'a>(&'a self, files: &'a [FileReceipt]) -> &'a FileReceipt {
+        self.like.and_then(|index| files.get(index)).unwrap_or(self)
+    }
 }
 
 /// The effect of one rule in one file.
@@ -199,6 +217,8 @@ pub struct Draft<'a> {
     pub earlier: Option<Earlier>,
     /// The root over the run's decisions.
     pub decisions_root: Hash,
+    /// SHA-256 of each file of the data dictionary, by its name.
+    pub dictionary_sha256: BTreeMap<String, HexHash>,
 }
 
 impl Draft<'_> {
@@ -223,9 +243,10 @@ impl Draft<'_> {
             input_root: dataset_root(suite, &self.files, |file| &file.input),
             output_root: dataset_root(suite, &self.files, |file| &file.output),
             decisions_root: Some(HexHash(self.decisions_root)),
+            dictionary_sha256: self.dictionary_sha256,
             files: self.files,
             risk: self.risk,
-            utility: with_schema(self.utility, self.study),
+            utility: schema::add_to(self.utility, self.study),
             linked: self.linked,
             earlier: self.earlier,
             mac: [0; 32],
@@ -270,9 +291,13 @@ pub enum ReceiptError {
         message: String,
     },
     /// The receipt has another format version.
-    #[error("unsupported receipt: its format is not `{FORMAT}`")]
-    #[coded("receipt.version", "当前版本无法读取此回执：其格式不是 `{FORMAT}`")]
+    #[error("unsupported receipt: its format is neither `{FORMAT}` nor `{FORMAT_V1}`")]
+    #[coded("receipt.version", "当前版本无法读取此回执：其格式不是 `{FORMAT}` 或 `{FORMAT_V1}`")]
     Format,
+    /// The receipt lacks a field that its format requires.
+    #[error("not a receipt: `{field}` is missing")]
+    #[coded("receipt.invalid", "不是有效的回执：缺少 `{field}`")]
+    Incomplete { field: &'static str },
     /// The plan in the receipt is invalid.
     #[error("the plan in the receipt cannot be read: {0}")]
     #[coded("receipt.invalid", "无法读取回执中的方案：{_0}")]
@@ -319,32 +344,6 @@ pub enum Contradiction {
 }
 
 impl Receipt {
-    /// Reads the JSON text of a receipt.
-    pub fn parse(text: &str) -> Result<Receipt, ReceiptError> {
-        let parsed = serde_json::from_str(text).or_else(|error| compact::read(text).ok_or(error));
-        let receipt: Receipt = parsed.map_err(|error| {
-            let message = error.to_string();
-            let message = message.split(" at line").next().unwrap_or_default().to_owned();
-            ReceiptError::Shape { line: error.line(), column: error.column(), message }
-        })?;
-        if receipt.format != FORMAT {
-            return Err(ReceiptError::Format);
-        }
-        Ok(receipt)
-    }
-
-    /// The JSON text. With more than [`MAX_DETAILED_FILES`] files it has a compact form.
-    pub fn to_text(&self) -> String {
-        let text = if self.files.len() > MAX_DETAILED_FILES {
-            compact::write(self)
-        } else {
-            serde_json::to_string_pretty(self)
-        };
-        let mut text = text.expect("a receipt has string keys and finite numbers only");
-        text.push('\n');
-        text
-    }
-
     /// The plan of the run.
     pub fn plan(&self) -> Result<Plan, ReceiptError> {
         Plan::from_json(&self.plan.to_string()).map_err(ReceiptError::Plan)
@@ -361,31 +360,6 @@ impl Receipt {
     /// The part of `utility` that also holds the facts about the whole run.
     fn run_entries(&self) -> &Value {
         self.files.first().map_or(&Value::Null, |file| &self.utility[&file.path])
-    }
-
-    /// The schema of the run, if it had one. Each table's model is in `utility`, under its file. A
-    /// model that is equal to an earlier file's is given by that file's name.
-    pub fn schema(&self) -> Option<Schema> {
-        self.schema_of(self.files.iter().map(|file| &file.path))
-    }
-
-    /// The same with the tables that the run has read, although the study lists nothing of them.
-    pub fn input_schema(&self) -> Option<Schema> {
-        let entries = self.utility.as_object().into_iter().flatten();
-        let unlisted = entries.filter(|(_, entry)| entry[UNLISTED] == true).map(|(file, _)| file);
-        self.schema_of(self.files.iter().map(|file| &file.path).chain(unlisted))
-    }
-
-    fn schema_of<'a>(&self, files: impl Iterator<Item = &'a String>) -> Option<Schema> {
-        let table = |file: &String| {
-            let model = &self.utility[file]["schema"];
-            let model = model.as_str().map_or(model, |other| &self.utility[other]["schema"]);
-            let mut table = Table::deserialize(model).ok()?;
-            table.file.clone_from(file);
-            Some(table)
-        };
-        let tables: Vec<Table> = files.filter_map(table).collect();
-        (!tables.is_empty()).then(|| Schema::new(tables))
     }
 
     /// The number of questions about columns that were open at the run. `None` if it asked none: it
@@ -474,34 +448,6 @@ impl Receipt {
     }
 }
 
-/// The key that marks the model of a table that stayed in the hospital.
-const UNLISTED: &str = "unlisted";
-
-/// Adds the models of the tables, as [`Receipt::schema`] reads them.
-fn with_schema(mut utility: Value, study: &Study) -> Value {
-    let mut firsts = std::collections::BTreeMap::new();
-    for table in study.extract().iter().flat_map(|extract| extract.schema().tables()) {
-        let mut bare = table.clone();
-        bare.file.clear();
-        bare.clear_entries();
-        bare.columns.iter_mut().for_each(|column| column.label = None);
-        // The name of the person who confirmed stays in the hospital, where a patient may share it.
-        let confirmers = bare.columns.iter_mut().map(|column| &mut column.confirmed_by);
-        for name in confirmers.chain([&mut bare.confirmed_by]).flatten() {
-            if !name.trim().is_empty() && !name.starts_with("standard:") {
-                "steward".clone_into(name);
-            }
-        }
-        let model = serde_json::json!(bare);
-        let first = *firsts.entry(model.to_string()).or_insert(table.file.as_str());
-        utility[&table.file]["schema"] = if first == table.file { model } else { first.into() };
-        if study.extract().is_some_and(|extract| !extract.selection().has_table(&table.file)) {
-            utility[&table.file][UNLISTED] = true.into();
-        }
-    }
-    utility
-}
-
 fn dataset_root(suite: Suite, files: &[FileReceipt], side: impl Fn(&FileReceipt) -> &Side) -> Hash {
     files_root(suite, files.iter().map(|file| (file.path.as_str(), side(file))))
 }
@@ -556,6 +502,7 @@ mod tests {
                 action: "keep".into(),
                 counts: Counts { kept: 2, ..Counts::default() },
             }],
+            like: None,
             search: None,
             patients: None,
         };
@@ -571,6 +518,7 @@ mod tests {
             linked: Vec::new(),
             earlier: None,
             decisions_root: [2; 32],
+            dictionary_sha256: [("data-dictionary.md".to_owned(), HexHash([5; 32]))].into(),
         }
         .seal()
     }
@@ -608,6 +556,19 @@ mod tests {
         receipt.plan_sha256 = receipt.plan().unwrap().digest();
         assert_eq!(receipt.contradictions(), []);
         assert_eq!(receipt.contradictions_under(&key(), &study()), [Contradiction::Mac]);
+    }
+
+    #[test]
+    fn the_key_holder_notices_another_root_of_decisions_or_digest_of_the_dictionary() {
+        let decisions_root = Some(HexHash([9; 32]));
+        let dictionary_sha256 = [("data-dictionary.md".to_owned(), HexHash([9; 32]))].into();
+        for edited in [
+            Receipt { decisions_root, ..receipt() },
+            Receipt { dictionary_sha256, ..receipt() },
+            Receipt { format: FORMAT_V1.to_owned(), ..receipt() },
+        ] {
+            assert_eq!(edited.contradictions_under(&key(), &study()), [Contradiction::Mac]);
+        }
     }
 
     #[test]

@@ -23,22 +23,30 @@ use crate::assess::{
 use crate::job::{Counts, Side};
 use crate::receipt::{FileReceipt, RuleReceipt};
 use crate::search::{Comparison, Searched, SearchedColumn, SearchedModel};
-use crate::study::Prf;
+use crate::study::{Prf, Suite};
 
 impl FileReceipt {
     /// The entry for the release. `mask` belongs to this file of this release. It hides whether
     /// subtree roots of the input are equal, so nobody can recognise equal records or versions by
     /// them. Whoever has the key and the raw data still finds the place where two versions differ.
     #[must_use]
-    pub fn leaving(&self, mask: &Prf) -> FileReceipt {
+    pub fn leaving(&self, mask: &Prf, suite: Suite) -> FileReceipt {
         let steps = RoundingSteps::of(self.input.records);
         let rule =
             |rule: &RuleReceipt| RuleReceipt { counts: steps.counts(rule.counts), ..rule.clone() };
+
+        // Checkpoints only help to find a change, so they get a small share of the file's size.
+        let affordable = usize::try_from(self.output.bytes / BYTES_PER_CHECKPOINT);
+        let most = affordable.unwrap_or(usize::MAX).max(FEWEST_CHECKPOINTS);
         FileReceipt {
             input: Side {
                 bytes: magnitude(self.input.bytes),
-                checkpoints: self.input.checkpoints.masked(mask),
+                checkpoints: self.input.checkpoints.at_most(most, suite).masked(mask),
                 ..self.input.clone()
+            },
+            output: Side {
+                checkpoints: self.output.checkpoints.at_most(most, suite),
+                ..self.output.clone()
             },
             rules: self.rules.iter().map(rule).collect(),
             search: self.search.as_ref().map(|search| steps.search(search)),
@@ -230,6 +238,12 @@ impl RoundingSteps {
 pub fn magnitude(n: u64) -> u64 {
     n.checked_ilog10().map_or(0, |digits| 10_u64.pow(digits))
 }
+
+/// Both sides need 134 bytes of text for a checkpoint, which is 1.6 % of this.
+const BYTES_PER_CHECKPOINT: u64 = 8 << 10;
+
+/// The number of checkpoints that even a small file may have.
+const FEWEST_CHECKPOINTS: usize = 8;
 
 #[cfg(test)]
 mod tests {

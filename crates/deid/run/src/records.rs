@@ -161,6 +161,7 @@ impl SourceChanges {
             path: source.name.clone(),
             format: self.format.to_owned(),
             rules: rules.collect(),
+            like: None,
             input: self.input,
             output: self.output,
             dropped: self.dropped,

@@ -61,6 +61,7 @@ pub(super) fn receipt(plan: &Plan, source: &Source, outcome: &TableOutcome) -> F
         path: source.name.clone(),
         format: outcome.format.clone(),
         rules: rules.collect(),
+        like: None,
         input: outcome.input.clone(),
         output: outcome.output.clone(),
         dropped: outcome.dropped,

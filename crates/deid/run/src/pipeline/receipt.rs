@@ -1,6 +1,6 @@
 //! Stage 8: seals the receipt, and searches all that is about to leave for identifiers.
 
-use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::assess::{Assessment, Treatment};
 use medveil_deid_core::receipt::{Draft, FileReceipt};
 use serde_json::Value;
 
@@ -9,7 +9,7 @@ use super::decisions;
 use crate::error::DatasetError;
 use crate::request::{Figures, Released, RunOutcome};
 use crate::study_record::StudyRecord;
-use crate::{layouts, registered, residual, stage};
+use crate::{dictionary, layouts, registered, residual, stage};
 
 pub(super) fn seal(
     check: Check<'_>,
@@ -26,9 +26,10 @@ pub(super) fn seal(
     let release: String =
         request.output_leaf_key.iter().map(|byte| format!("{byte:02x}")).collect();
     let published = |file: &FileReceipt| {
-        file.leaving(&request.study.prf(&["input-checkpoints", &release, &file.path]))
+        let mask = request.study.prf(&["input-checkpoints", &release, &file.path]);
+        file.leaving(&mask, request.study.suite())
     };
-    let mut utility = by_file(&|found| found.leaving().utility_json());
+    let mut utility = by_file(&|found| utility_of_changes(found.leaving()));
     if let Some((record, first)) = record.zip(files.first()) {
         record.add_to_receipt(request, &mut utility, &first.path);
     }
@@ -47,6 +48,7 @@ pub(super) fn seal(
         linked,
         earlier,
         decisions_root: check.decisions.root,
+        dictionary_sha256: dictionary::binding::digests(folder)?,
     }
     .seal();
     let report = report.bound_to(receipt.input_root, receipt.output_root);
@@ -72,4 +74,14 @@ pub(super) fn seal(
         unused: details.unused_rules,
     };
     Ok(RunOutcome { released, measurement: check.measurement, delivered: check.delivered })
+}
+
+/// The utility figures without the columns that are kept or removed as a whole. The rules say all
+/// about those, and a wide table has thousands.
+fn utility_of_changes(mut assessment: Assessment) -> Value {
+    assessment.utility.columns.retain(|column| match column.treatment {
+        Treatment::Kept => column.changed > 0.0 || column.removed > 0.0,
+        treatment => treatment != Treatment::Removed,
+    });
+    assessment.utility_json()
 }

@@ -12,7 +12,7 @@ use medveil_deid_core::cell::same_header;
 use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::receipt::{FORMAT, Receipt};
+use medveil_deid_core::receipt::{FORMAT_V1, Receipt};
 use medveil_ledger::state::release::Release;
 use medveil_ledger::{DatasetId, ReleaseId, RequestId, Versioned};
 use medveil_schema::{Column, Table, ValueType};
@@ -363,7 +363,7 @@ pub(crate) fn implied_precedent(posted: &Release, plan: &Plan) -> Precedent {
 /// What the ledger tells of a lost receipt: its engine and its plan.
 fn receipt_on_ledger(posted: &Release, plan: &Plan) -> Receipt {
     Receipt {
-        format: FORMAT.to_owned(),
+        format: FORMAT_V1.to_owned(),
         draft: false,
         engine: engine_name(&posted.figures.engine),
         study: String::new(),
@@ -378,6 +378,8 @@ fn receipt_on_ledger(posted: &Release, plan: &Plan) -> Receipt {
         files: Vec::new(),
         input_root: [0; 32],
         output_root: posted.figures.root.0,
+        decisions_root: None,
+        dictionary_sha256: BTreeMap::new(),
         risk: Value::Null,
         utility: Value::Null,
         linked: Vec::new(),
