@@ -8,7 +8,7 @@ use std::{
 };
 
 use maud::{Markup, html};
-use medveil_deid_core::decisions::{Decisions, TextPlace};
+use medveil_deid_core::explanations::{Explanations, TextPlace};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_identifiers::kind::Kind;
 use medveil_notes::Reason;
@@ -40,13 +40,13 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Empties `decisions`, which would otherwise grow with the input.
-    pub(crate) fn drain(&mut self, decisions: &Decisions) {
-        for (place, decided) in decisions.take() {
+    /// Empties `explanations`, which would otherwise grow with the input.
+    pub(crate) fn drain(&mut self, explanations: &Explanations) {
+        for (place, explained) in explanations.take() {
             if self.seen.len() >= MAX_TEXTS || !self.seen.insert(place.clone()) {
                 continue;
             }
-            for decision in decided.into_iter().filter(|decision| decision.removed) {
+            for decision in explained.into_iter().filter(|decision| decision.removed) {
                 let is_certain = matches!(decision.reason, Reason::Known | Reason::CheckDigit);
                 if let Some(phrase) = decision.text.filter(|it| !is_certain && fits_a_rule(it)) {
                     let key = (Arc::clone(&place.file), phrase);

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | [`plan`], [`fhirpath`], [`action`], [`hierarchy`] | rules, and what they do to a value |
 //! | [`study`], [`file_keys`], [`codes`], [`linked_codes`], [`reidentify`] | keys and pseudonyms |
-//! | [`detect`], [`extract`], [`known_list`], [`decisions`] | what a run knows about its input |
+//! | [`detect`], [`extract`], [`known_list`], [`explanations`] | what a run knows of its input |
 //! | [`needs`] | the variables that a study needs, and their precisions |
 //! | [`input`] | reads lists and settings files, and finds columns |
 //! | [`identity`] | which identifiers belong to one patient |
@@ -29,10 +29,10 @@ pub mod codes;
 pub mod confirmation;
 pub mod content;
 pub mod csv;
-pub mod decisions;
 pub mod delivery;
 pub mod detect;
 pub mod error;
+pub mod explanations;
 pub mod extract;
 pub mod fhirpath;
 pub mod file_keys;

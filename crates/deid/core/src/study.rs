@@ -38,8 +38,8 @@ use zeroize::Zeroizing;
 use crate::assess::Recipient;
 use crate::code::calendar::Date;
 use crate::codes::CodeTable;
-use crate::decisions::Decisions;
 use crate::delivery::{DeliveryTerms, Sealed};
+use crate::explanations::Explanations;
 use crate::extract::Extract;
 use crate::identity::{Crosswalk, Linker, PatientIndex, Precedent, Roster};
 use crate::image_review::ImageReview;
@@ -201,7 +201,7 @@ pub struct Study {
     codes: Option<Arc<CodeTable>>,
     used: Arc<UsedCodes>,
     known: Option<Arc<KnownList>>,
-    decisions: Option<Arc<Decisions>>,
+    explanations: Option<Arc<Explanations>>,
     extract: Option<Arc<Extract>>,
     roster: Option<Arc<Roster>>,
     patients: Option<Arc<PatientIndex>>,
@@ -271,7 +271,7 @@ impl Study {
             codes,
             used,
             known,
-            decisions: None,
+            explanations: None,
             extract: None,
             roster: key.roster.clone(),
             patients: key.roster.as_deref().map(listed),
@@ -294,10 +294,10 @@ impl Study {
         }
     }
 
-    /// Lets `clean-text` add its decisions to `decisions`. The release does not change.
+    /// Lets `clean-text` add its reasons to `explanations`. The release does not change.
     #[must_use]
-    pub fn explaining(self, decisions: Option<Arc<Decisions>>) -> Self {
-        Study { decisions, ..self }
+    pub fn explaining(self, explanations: Option<Arc<Explanations>>) -> Self {
+        Study { explanations, ..self }
     }
 
     /// Gives a run the schema of its input.
@@ -362,8 +362,8 @@ impl Study {
         self.image_review.as_ref()
     }
 
-    pub(crate) fn decisions(&self) -> Option<&Arc<Decisions>> {
-        self.decisions.as_ref()
+    pub(crate) fn explanations(&self) -> Option<&Arc<Explanations>> {
+        self.explanations.as_ref()
     }
 
     /// The people whom the organisation knows, if the key came with a list.

@@ -46,7 +46,7 @@
 //! | [`language`] | the optional language model |
 //! | `lexicon`, `trie`, [`vocabulary`] | places and medical words; the rarity of Chinese words |
 //! | `word_table` | the look-up table of the large word lists |
-//! | `stand_in` | tags and surrogates in the place of identifiers |
+//! | `stand_in`, `replacement` | tags and surrogates; the places where they were put |
 //! | `stream`, `markup`, `plain`, `ocr` | long notes; XHTML; invisible characters; stray spaces |
 //! | `site`, `misspelt` | a site's own words and patterns; known names with a typing error |
 //! | [`corpus`], [`score`] | labelled notes; how well they are cleaned |
@@ -74,6 +74,7 @@ mod ocr;
 mod plain;
 mod reason;
 mod record;
+mod replacement;
 pub mod score;
 mod shorthand;
 mod site;
@@ -89,18 +90,22 @@ pub mod vocabulary;
 mod word_table;
 
 pub use cleaner::{Cleaner, Note, Scope};
-pub use context::{heading_kind, is_everyday_label, named_in_label};
+pub use context::{heading_kind, is_everyday_label, named_in_label, with_year};
 pub use coordinates::has_coordinates;
 pub use demographics::{DEMOGRAPHICS, concerns_relative, without_age_thresholds};
+pub use facts::ages::age_band;
 pub use finding::{Finding, Layer};
 pub use informal::short_dates::Days;
 pub use known::Known;
 pub use language::{EnglishModel, LanguageModel};
 pub use lexicon::COMMON_WORDS;
+pub use markup::with_letters;
 pub use medveil_identifiers::kind::Kind;
 pub use model::Model;
 pub use reason::Reason;
 pub use record::find_mentions;
+pub use replacement::{Cleaned, Replacement, keep_layout, write_replaced};
 pub use site::{SiteRuleError, SiteRules};
+pub use stamps::{is_time_zone, moved_weekday};
 pub use stand_in::{Key, StandIns, Surrogates, Tags};
 pub use stream::{Decision, Removed, StreamError};

@@ -25,7 +25,7 @@ pub(crate) fn hidden(text: &str) -> Option<String> {
 
 /// XHTML with letters in the place of references (`&#24352;`), save those that XHTML needs. Any
 /// other text as it is.
-pub(crate) fn with_letters(text: &str) -> Cow<'_, str> {
+pub fn with_letters(text: &str) -> Cow<'_, str> {
     if memchr::memchr(b'&', text.as_bytes()).is_none() || hidden(text).is_none() {
         return Cow::Borrowed(text);
     }

@@ -8,7 +8,7 @@ use medveil_identifiers::code::calendar::{Date, Precision};
 use medveil_identifiers::kind::Kind;
 use regex::{Captures, Match, Regex};
 
-use crate::{StandIns, Tags};
+use crate::{Replacement, StandIns, Tags};
 
 /// The dates of one cleaned text.
 #[derive(Default)]
@@ -22,41 +22,56 @@ pub(crate) struct ReplacedDates {
 }
 
 impl ReplacedDates {
-    /// Notes that `cleaned` ends in the stand-in for a date, which begins at `start`.
-    pub(crate) fn add(&mut self, original: &str, cleaned: &str, start: usize) {
+    /// Notes that `cleaned` ends in the stand-in for a date, which begins at `start`. Weekdays
+    /// follow its shift only if it `leads`.
+    pub(crate) fn add(&mut self, original: &str, cleaned: &str, start: usize, leads: bool) {
         self.places.push(start..cleaned.len());
         self.timed_ends.extend(original.contains(':').then_some(cleaned.len()));
-        self.shift = self.shift.or_else(|| Some(day(&cleaned[start..])? - day(original)?));
+        if leads {
+            self.shift = self.shift.or_else(|| Some(day(&cleaned[start..])? - day(original)?));
+        }
     }
 
-    /// Makes the weekdays and zones of a cleaned text agree with its dates, or its patient's.
+    /// The changes that make the weekdays and zones of a cleaned text agree with its dates, or its
+    /// patient's.
     pub(crate) fn complete(
         &self,
         cleaned: &str,
         stand_ins: &dyn StandIns,
         chinese: bool,
-    ) -> Option<String> {
+    ) -> Vec<Replacement> {
         if !REMAINS.is_match(cleaned) {
-            return None;
+            return Vec::new();
         }
-        let shift = self.shift.or_else(|| stand_ins.patient_shift());
+        // A date that was truncated or read month first does not show its patient's true shift.
+        let shift = stand_ins.patient_shift().or(self.shift);
         if self.places.is_empty() && shift.is_none() {
-            return None;
+            return Vec::new();
         }
-        let rewritten = REMAINS.replace_all(cleaned, |found: &Captures<'_>| {
-            if let Some(clock) = found.name("clock").or(found.name("seconds")) {
-                // In `10:00:00-11:00:00`, it is the end of a period.
-                let goes_on = cleaned[found.get_match().end()..].starts_with(':');
-                return if goes_on { &found[0] } else { clock.as_str() }.to_owned();
-            }
-            if let Some(zone) = found.name("zone") {
-                // A tag may have replaced the clock. Without one, `PDT` is a therapy.
-                let follows_time = self.timed_ends.contains(&zone.start());
-                return if follows_time { "" } else { zone.as_str() }.to_owned();
-            }
-            self.weekday(cleaned, found.get_match(), shift, chinese)
-        });
-        Some(rewritten.into_owned())
+        let all = REMAINS.captures_iter(cleaned);
+        all.filter_map(|found| self.replacement(cleaned, &found, shift, chinese)).collect()
+    }
+
+    fn replacement(
+        &self,
+        cleaned: &str,
+        found: &Captures<'_>,
+        shift: Option<i32>,
+        chinese: bool,
+    ) -> Option<Replacement> {
+        let whole = found.get_match();
+        let (start, stand_in) = if let Some(clock) = found.name("clock").or(found.name("seconds")) {
+            // In `10:00:00-11:00:00`, it is the end of a period.
+            let goes_on = cleaned[whole.end()..].starts_with(':');
+            (!goes_on).then(|| (clock.end(), String::new()))?
+        } else if found.name("zone").is_some() {
+            // A tag may have replaced the clock. Without one, `PDT` is a therapy.
+            self.timed_ends.contains(&whole.start()).then(|| (whole.start(), String::new()))?
+        } else {
+            let name = self.weekday(cleaned, whole, shift, chinese);
+            (name != whole.as_str()).then_some((whole.start(), name))?
+        };
+        Some(Replacement { piece: start..whole.end(), kind: None, stand_in })
     }
 
     fn weekday(&self, cleaned: &str, name: Match<'_>, shift: Option<i32>, chinese: bool) -> String {
@@ -140,6 +155,24 @@ fn is_filler(letter: char) -> bool {
 fn day(text: &str) -> Option<i32> {
     let parsed = Date::parse(text).filter(|parsed| parsed.precision == Precision::Day)?;
     Some(parsed.date.day_number())
+}
+
+/// The name of a weekday after a shift of so many days; `None` for any other piece.
+pub fn moved_weekday(piece: &str, days: i32) -> Option<String> {
+    let found = REMAINS.captures(piece).filter(|found| found[0].len() == piece.len())?;
+    let is_time = found.iter().skip(1).any(|group| group.is_some());
+    (!is_time).then(|| moved(piece, days))
+}
+
+/// Whether a piece is a time zone, as it follows a clock time.
+pub fn is_time_zone(piece: &str) -> bool {
+    static ZONE: LazyLock<Regex> = LazyLock::new(|| {
+        let pattern = r"(?x) ^ \x20? (?:
+            \(? (?: ZONES ) (?: [+-][0-9]{1,2} (?: :?[0-9]{2} )? )? \)?
+            | [+-] [01][0-9] :? [034][05] ) $";
+        Regex::new(&pattern.replace("ZONES", ZONES)).expect("the pattern is valid")
+    });
+    ZONE.is_match(piece)
 }
 
 /// The name of the weekday that is so many days later, in the style of `word`.

@@ -6,7 +6,7 @@ use std::io::{self, Read, Write};
 use encoding_rs::{Decoder, DecoderResult, Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE};
 use medveil_identifiers::kind::Kind;
 
-use crate::{Cleaner, Finding, Known, Layer, Note, Reason, StandIns, markup};
+use crate::{Cleaned, Cleaner, Finding, Known, Layer, Note, Reason, StandIns, markup};
 
 /// Why a text cannot be cleaned. What was written until then is no release: write beside the
 /// destination, and rename.
@@ -72,23 +72,25 @@ impl Cleaner<'_> {
         out: &mut String,
         tell: &mut dyn FnMut(&Decision<'_>),
     ) -> Vec<Finding> {
-        self.clean_note(Note::without_record(text, known), stand_ins, out, Some(tell))
+        let text = markup::with_letters(text);
+        self.clean_note(Note::without_record(&text, known), stand_ins, out, Some(tell)).found
     }
 
-    /// As [`explain`](Self::explain), with the patient's record.
+    /// As [`explain`](Self::explain), with the patient's record. The caller has resolved the
+    /// [references](crate::with_letters) in the text.
     pub fn clean_note(
         &self,
         note: Note<'_>,
         stand_ins: &dyn StandIns,
         out: &mut String,
         tell: Option<&mut dyn FnMut(&Decision<'_>)>,
-    ) -> Vec<Finding> {
-        let (text, mut position) = (markup::with_letters(note.text), Position::FIRST);
-        let (found, terms) = self.replace(Note { text: &text, ..note }, stand_ins, out);
+    ) -> Cleaned {
+        let (cleaned, terms) = self.replace(note, stand_ins, out);
         if let Some(tell) = tell {
-            position.decisions(&text, [&found[..], &terms].concat()).iter().for_each(tell);
+            let (all, mut position) = ([&cleaned.found[..], &terms].concat(), Position::FIRST);
+            position.decisions(note.text, all).iter().for_each(tell);
         }
-        found
+        cleaned
     }
 
     /// Cleans a text of any length. It is UTF-8, UTF-16 with a mark, or GB18030, as its beginning
@@ -132,7 +134,7 @@ impl Cleaner<'_> {
             let end = if more { end_of_part(&held) } else { held.len() };
             out.clear();
             let part = markup::with_letters(&held[..end]);
-            let (found, terms) =
+            let (Cleaned { found, .. }, terms) =
                 self.replace(Note::without_record(&part, known), stand_ins, &mut out);
             for finding in &found {
                 *removed.kinds.entry(finding.kind).or_default() += 1;

@@ -59,6 +59,9 @@ pub fn deidentify_and_approve<'a>(
     if let Some(model) = request.plan.population_model() {
         return Err(DatasetError::NoPopulation { model: model.to_owned() });
     }
+    for rule in &request.plan.rules {
+        rule.action.check_installed().map_err(DatasetError::NotInstalled)?;
+    }
     identity::check_plan(request)?;
     let crosswalk = identity::files::prepare(request, out.release, overwrite)?;
     let mut record = StudyRecord::open(request)?;

@@ -1,5 +1,6 @@
 //! Run errors. Every message gives the file and location, and none contains a value.
 
+use medveil_deid_core::action::ParameterError;
 use medveil_deid_core::assess::Measurement;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::hierarchy::file::FileError;
@@ -32,6 +33,9 @@ pub enum DatasetError {
     /// The output folder cannot be used.
     #[error(transparent)]
     Stage(#[from] StageError),
+    /// The plan needs a model that this machine lacks.
+    #[error(transparent)]
+    NotInstalled(ParameterError),
     /// The plan's FHIR rules cannot be used.
     #[error("plan, {0}")]
     #[coded(_0, "方案的{_0}")]

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use medveil_deid_core::assess::Recipient;
-use medveil_deid_core::decisions::Decisions;
 use medveil_deid_core::delivery::{DeliveryTerms, Exports};
 use medveil_deid_core::detect::Language;
+use medveil_deid_core::explanations::Explanations;
 use medveil_deid_core::extract::{Extract, Recalled};
 use medveil_deid_core::identity::Crosswalk;
 use medveil_deid_core::known_list::KnownListError;
@@ -72,8 +72,8 @@ pub struct RunOptions {
     pub register: Option<Register>,
     /// Analyses to compare before and after de-identification.
     pub workload: Vec<Task>,
-    /// Collects the decisions of `clean-text`.
-    pub decisions: Option<Arc<Decisions>>,
+    /// Collects the reasons of `clean-text`.
+    pub explanations: Option<Arc<Explanations>>,
     /// Whether the study collects images for a contact sheet.
     pub review_images: bool,
     /// The folder of the plan's hierarchy files.
@@ -179,7 +179,7 @@ impl Run {
             .with_recipient(options.recipient)
             .with_workload(options.workload)
             .reviewing_images(options.review_images)
-            .explaining(options.decisions);
+            .explaining(options.explanations);
         study.set_handover(Handover::new(options.recipient_name, options.purpose));
         Ok(Run {
             plan,

@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use medveil_deid_core::codes::CodeTable;
-use medveil_deid_core::decisions::Decisions;
 use medveil_deid_core::detect::Options;
+use medveil_deid_core::explanations::Explanations;
 use medveil_deid_core::needs::UnmetNeed;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study};
@@ -101,15 +101,15 @@ pub(super) fn deidentify(
 ) -> Result<Output, Failed> {
     // A cancelled run may still hold its memory and the key's code table.
     let _turn = input.owner.lock();
-    let (decisions, tally) = (Arc::new(Decisions::new(true)), Mutex::new(Tally::default()));
+    let (explanations, tally) = (Arc::new(Explanations::new(true)), Mutex::new(Tally::default()));
     let progress = |bytes| {
         input.progress.fetch_add(bytes, Ordering::Relaxed);
-        tally.lock().unwrap_or_else(PoisonError::into_inner).drain(&decisions);
+        tally.lock().unwrap_or_else(PoisonError::into_inner).drain(&explanations);
     };
     let job = Job { progress: &progress, ..job(input.reading.hints()?, cancelled) };
     job.check().map_err(|_| Failed::stopped())?;
     input.progress.store(0, Ordering::Relaxed);
-    let (run, paths) = (set_up(deid, &decisions)?, input.resolved());
+    let (run, paths) = (set_up(deid, &explanations)?, input.resolved());
     let request = run.request(&paths, deid.language).map_err(Failed::coded)?;
     let write_report = |name: &str, document: Document| {
         let page = document.to_html(deid.language);
@@ -139,7 +139,7 @@ pub(super) fn deidentify(
     let figures = figures(&outcome.released, &document)?;
     let pending = request.study.image_review().map(|review| review.take()).unwrap_or_default();
     let mut tally = tally.into_inner().unwrap_or_else(PoisonError::into_inner);
-    tally.drain(&decisions);
+    tally.drain(&explanations);
     Ok(Output {
         differences: None,
         crosswalk: request.study.crosswalk().map(|crosswalk| crosswalk.take()).unwrap_or_default(),
@@ -158,7 +158,7 @@ fn lost_column(request: &Request<'_>, error: &DatasetError) -> Option<UnmetNeed>
     Some(UnmetNeed { name: (*lost.first()?).to_owned(), changes: Vec::new(), waiting: None })
 }
 
-fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
+fn set_up(deid: &Deid, explanations: &Arc<Explanations>) -> Result<Run, Failed> {
     let mut plan = read_plan(&deid.path(SETTINGS).join(Deid::PLAN.1))?;
     if let Some(path) = deid.setting(Deid::IMAGES) {
         plan = plan.with_image_decisions(&medveil_scratch::read(path)?).map_err(Failed::coded)?;
@@ -171,7 +171,7 @@ fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
         known: deid.setting(Deid::KNOWN),
         key: Some(deid.key.clone()),
         study: Some(deid.study.clone()),
-        decisions: Some(Arc::clone(decisions)),
+        explanations: Some(Arc::clone(explanations)),
         review_images: true,
         recipient_name: deid.recipient.clone(),
         purpose: deid.purpose.clone(),

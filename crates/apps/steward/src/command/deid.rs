@@ -6,9 +6,9 @@ use std::time::Instant;
 
 use clap::Args;
 use medveil_deid_core::assess::Joined;
-use medveil_deid_core::decisions::Decisions;
 use medveil_deid_core::delivery::Exports;
 use medveil_deid_core::detect::{Strength, detect_value, hidden_identifier};
+use medveil_deid_core::explanations::Explanations;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::linked_codes::LinkedPatients;
 use medveil_deid_core::plan::{Match, Plan};
@@ -83,7 +83,7 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
         check(args)?;
         E::link(args, &plan, console)?;
     }
-    let decisions = options.decisions.clone();
+    let explained = options.explanations.clone();
     let run = Run::new(plan, options).map_err(Failure::invalid)?;
     let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
     let Request { plan, study, .. } = request;
@@ -102,8 +102,8 @@ pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Res
     let mut deliver = |outcome: &RunOutcome, stage: &mut Stage| {
         outcome.released.require_images()?;
         let receipt = &outcome.released.receipt;
-        if let Some((mut explanation, decisions)) = explanation.take().zip(decisions.as_ref()) {
-            explanation.add_run(decisions, receipt).map_err(|error| error.to_message())?;
+        if let Some((mut explanation, explained)) = explanation.take().zip(explained.as_ref()) {
+            explanation.add_run(explained, receipt).map_err(|error| error.to_message())?;
             explanation.add_to(stage).map_err(|error| error.to_message())?;
         }
         let sheet = image_review::sheet(plan, study, console.language());
@@ -366,7 +366,7 @@ fn options(args: &DeidArgs<impl Args>) -> Result<RunOptions, Failure> {
         options.withdrawn = medveil_run::read_withdrawals(path)?;
     }
     options.workload.clone_from(&args.workload);
-    options.decisions = args.explain.as_ref().map(|_| Arc::new(Decisions::new(args.quote)));
+    options.explanations = args.explain.as_ref().map(|_| Arc::new(Explanations::new(args.quote)));
     options.review_images = true;
     options.plan_folder = plan_folder(&args.plan).map(Path::to_path_buf);
     options.earlier.clone_from(&args.earlier);

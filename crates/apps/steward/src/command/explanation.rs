@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use medveil_deid_core::decisions::{Decided, Decisions};
+use medveil_deid_core::explanations::{Explained, Explanations};
 use medveil_deid_core::receipt::Receipt;
 use medveil_errors::{Coded, Message, message};
 use medveil_notes::{Decision, Reason};
@@ -52,21 +52,21 @@ impl Explanation {
 
     /// Adds a decision about the file of this name.
     pub(super) fn add(&mut self, name: &Path, decision: &Decision<'_>) -> io::Result<()> {
-        let object = object(&paths::with_slashes(name), Decided::new(decision, self.quotes));
+        let object = object(&paths::with_slashes(name), Explained::new(decision, self.quotes));
         writeln!(self.lines, "{object}")
     }
 
     /// Adds the decisions of the run that made this receipt.
-    pub(super) fn add_run(&mut self, run: &Decisions, receipt: &Receipt) -> Result<(), Failure> {
+    pub(super) fn add_run(&mut self, run: &Explanations, receipt: &Receipt) -> Result<(), Failure> {
         let formats: BTreeMap<&str, &str> =
             receipt.files.iter().map(|file| (file.path.as_str(), file.format.as_str())).collect();
-        for (place, decisions) in run.take() {
+        for (place, pieces) in run.take() {
             // A run also tries its actions on texts of its own.
             let Some(format) = formats.get(&*place.file) else { continue };
             let facts = Format::described(format).map(Format::facts);
             let first_record = facts.map_or(0, |facts| facts.first_record);
-            for decided in decisions {
-                let mut object = object(&place.file, decided);
+            for explained in pieces {
+                let mut object = object(&place.file, explained);
                 if facts.is_none_or(|facts| facts.has_places) {
                     // People count records from 1.
                     object["record"] = (place.record + 1 - first_record).into();
@@ -87,8 +87,8 @@ impl Explanation {
     }
 }
 
-fn object(file: &str, decided: Decided) -> Value {
-    let Decided { line, column, length, kind, reason, removed, text } = decided;
+fn object(file: &str, explained: Explained) -> Value {
+    let Explained { line, column, length, kind, reason, removed, text } = explained;
     let mut object = json!({
         "file": file, "line": line, "column": column, "length": length, "removed": removed,
         "kind": kind.name(), "layer": reason.layer().name(), "reason": reason.name(),

@@ -29,7 +29,7 @@ impl Document {
 
     /// Whether a value is so long without a blank in its lines, and of such letters, that nobody
     /// has written it.
-    pub(super) fn is_encoded(value: &str) -> bool {
+    pub(crate) fn is_encoded(value: &str) -> bool {
         let letters = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'/' | b'=');
         value.len() >= 64
             && value.lines().next().is_some_and(|line| line.trim_end().len() >= 60)

@@ -24,6 +24,7 @@ use crate::cell;
 use crate::code::calendar::{Date, Parsed, Precision};
 use crate::image_review::ImageDecisions;
 use crate::kind::{Kind, Text};
+use crate::spans::SpanRules;
 use crate::study::{Prf, Record, Study};
 
 mod age_from_date;
@@ -455,6 +456,11 @@ pub trait Transform: Send + Sync {
         false
     }
 
+    /// The spans and stand-ins that it may write, if it cleans texts.
+    fn span_rules(&self) -> Option<&dyn SpanRules> {
+        None
+    }
+
     /// The action for identifiers of anyone or anything but the record's patient, if it differs.
     fn for_others(&self) -> Option<&dyn Transform> {
         None
@@ -630,6 +636,10 @@ pub enum Refusal {
          或对该表运行 `medveil linkage make`"
     )]
     Unlinked,
+    /// The plan asks for a model that this machine lacks.
+    #[error("the model that `clean-text` needs is not installed, or is another one")]
+    #[coded("model.missing", "`clean-text` 所需的模型未安装，或与方案指定的不符")]
+    NoModel,
 }
 
 /// Reads the name of a code system. Each name is kept once, for the life of the process.
@@ -650,7 +660,8 @@ impl Refusal {
     /// file can resolve such a value.
     #[inline]
     pub fn stops(self) -> bool {
-        matches!(self, Refusal::DateOrder | Refusal::Rounded) || self.is_unknown_patient()
+        matches!(self, Refusal::DateOrder | Refusal::Rounded | Refusal::NoModel)
+            || self.is_unknown_patient()
     }
 
     /// Whether the patient lacks a pseudonym that the run cannot make itself.

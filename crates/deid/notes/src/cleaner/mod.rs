@@ -19,6 +19,7 @@ use crate::finding::{Finding, merged, touches};
 use crate::known::Known;
 use crate::language::{EnglishModel, LanguageModel};
 use crate::plain::Plain;
+use crate::replacement::{Cleaned, Replacement, keep_layout, write_replaced};
 use crate::squeezed::Squeezed;
 use crate::stamps::ReplacedDates;
 use crate::token::Sort;
@@ -324,17 +325,18 @@ impl<'a> Cleaner<'a> {
         stand_ins: &dyn StandIns,
         out: &mut String,
     ) -> Vec<Finding> {
-        self.clean_note(Note::without_record(text, known), stand_ins, out, None)
+        let text = markup::with_letters(text);
+        self.clean_note(Note::without_record(&text, known), stand_ins, out, None).found
     }
 
-    /// Cleans a text whose references to letters are resolved. Returns what was removed, and the
+    /// Cleans a text whose references to letters are resolved. Returns what was replaced, and the
     /// guesses that stay as medical terms.
     pub(crate) fn replace(
         &self,
         Note { text, known, mentions }: Note<'_>,
         stand_ins: &dyn StandIns,
         out: &mut String,
-    ) -> (Vec<Finding>, Vec<Finding>) {
+    ) -> (Cleaned, Vec<Finding>) {
         let mut terms = Vec::new();
         let mut decide = |text: &str| {
             let (mut found, mut own) = (self.decide(text, known, &mut terms), mentions(text));
@@ -348,45 +350,64 @@ impl<'a> Cleaner<'a> {
             found.extend(own);
             merged(found)
         };
-        let found = match markup::hidden(text) {
+        let mut found = match markup::hidden(text) {
             Some(plain) => markup::outside(text, decide(&plain)),
             None => decide(text),
         };
+        found.retain(|finding| finding.start < finding.end);
         terms.retain(|term| !touches(&found, term.start, term.end));
+        (self.write(text, found, stand_ins, out), terms)
+    }
+
+    /// Appends a text with stand-ins for its findings, and with weekdays that agree with them.
+    fn write(
+        &self,
+        text: &str,
+        found: Vec<Finding>,
+        stand_ins: &dyn StandIns,
+        out: &mut String,
+    ) -> Cleaned {
         let chinese = !text.is_ascii() && text.chars().any(is_han);
         let bands_ages = self.scope == Scope::Note && self.demographics.contains(Kind::Age);
         let ages = Ages::new(text, if bands_ages { &found } else { &[] });
+        // Beside a true date, a weekday that moves with the birth date would tell the shift.
+        let moves_weekdays = !self.kept.contains(Kind::EventDate);
+
         let (mut at, mut previous) = (0, Cow::Borrowed(""));
         let first = out.len();
         let mut dates = ReplacedDates::default();
+        let mut replacements = Vec::with_capacity(found.len());
         for finding in &found {
-            let (between, piece) = (&text[at..finding.start], &text[finding.start..finding.end]);
-            out.push_str(between);
-            let is_date = finding.kind == Kind::EventDate;
+            let Finding { kind, start, end, .. } = *finding;
+            let (between, piece) = (&text[at..start], &text[start..end]);
+            let is_date = kind == Kind::EventDate;
             let dated = is_date.then(|| with_year(&previous, between, piece)).flatten();
             previous = dated.map_or(piece.into(), Cow::Owned);
-            let start = out.len();
-            if bands_ages
-                && finding.kind == Kind::Age
-                && let Some(band) = ages.band(finding)
-            {
-                out.push_str(&band);
-            } else {
-                stand_ins.write(finding.kind, &previous, chinese, out);
+
+            let band = (bands_ages && kind == Kind::Age).then(|| ages.band(finding)).flatten();
+            let mut stand_in = band.unwrap_or_default();
+            if stand_in.is_empty() {
+                stand_ins.write(kind, &previous, chinese, &mut stand_in);
             }
-            if is_date || finding.kind == Kind::BirthDate {
-                dates.add(&previous, &out[first..], start - first);
+            out.extend([between, &stand_in]);
+            let written = stand_in.len();
+            if is_date || kind == Kind::BirthDate {
+                dates.add(&previous, &out[first..], out.len() - written - first, moves_weekdays);
             }
-            if piece.bytes().any(|byte| byte < b' ') && !out[start..].contains(LAYOUT) {
-                out.extend(piece.matches(LAYOUT));
-            }
-            at = finding.end;
+            keep_layout(piece, &mut stand_in);
+            out.push_str(&stand_in[written..]);
+
+            replacements.push(Replacement { piece: start..end, kind: Some(kind), stand_in });
+            at = end;
         }
         out.push_str(&text[at..]);
-        if let Some(completed) = dates.complete(&out[first..], stand_ins, chinese) {
-            out.replace_range(first.., &completed);
+
+        let stamps = dates.complete(&out[first..], stand_ins, chinese);
+        if !stamps.is_empty() {
+            let unstamped = out.split_off(first);
+            write_replaced(&unstamped, &stamps, out);
         }
-        (found, terms)
+        Cleaned { found, replacements, stamps }
     }
 }
 
@@ -398,9 +419,6 @@ fn find_known(text: &str, known: &[&Known]) -> Vec<Finding> {
     let squeezed = Squeezed::of(text);
     known.iter().flat_map(|known| known.find(&squeezed, text)).collect()
 }
-
-/// Lines and cells stay apart, even if an identifier spans several.
-const LAYOUT: [char; 3] = ['\r', '\n', '\t'];
 
 /// Where a telephone number begins with the code of its country: `+1 555 234 5678`.
 fn with_country(text: &str, start: usize) -> usize {

@@ -393,7 +393,7 @@ fn begins_like_month(word: &str) -> bool {
 }
 
 /// Completes the second date of `2021-12-8、1-5` to `2022-1-5`, so that it can be shifted.
-pub(crate) fn with_year(earlier: &str, link: &str, date: &str) -> Option<String> {
+pub fn with_year(earlier: &str, link: &str, date: &str) -> Option<String> {
     if !LINKS.contains(&link.trim()) {
         return None;
     }

@@ -27,7 +27,7 @@ use crate::terms::{self, Classes};
 use crate::token::{Sort, Token, tokens};
 use crate::{Finding, Reason, Scope};
 pub use cells::heading_kind;
-pub(crate) use dates::with_year;
+pub use dates::with_year;
 pub use labels::{is_everyday_label, named_in_label};
 pub(crate) use vetting::MEDICAL_CHARACTERS;
 

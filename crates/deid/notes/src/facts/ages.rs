@@ -46,7 +46,7 @@ impl<'a> Ages<'a> {
     pub(crate) fn band(&self, finding: &Finding) -> Option<String> {
         let age = Phrase::new(self.text, finding.start..finding.end);
         // 七旬 counts decades.
-        let [low, high] = bounds(age.as_str()).filter(|_| !age.after().starts_with('旬'))?;
+        let [low, _] = bounds(age.as_str()).filter(|_| !age.after().starts_with('旬'))?;
         let is_present = || self.present.get_or_init(|| self.find_present()) & 0b11 << low != 0;
         if !is_relatives(age) && (!is_past(age) || is_present() || is_dated(age)) {
             return None;
@@ -56,13 +56,19 @@ impl<'a> Ages<'a> {
         if is_decade && low % 10 == 0 && low < OLDEST {
             return Some(age.as_str().to_owned());
         }
-        let first = BANDS.iter().rfind(|first| **first <= low)?;
-        let unit = if age.as_str().contains('岁') { "岁" } else { "" };
-        Some(match BANDS.iter().find(|next| **next > high) {
-            Some(next) => format!("[{first}-{}]{unit}", next - 1),
-            None => format!("[{first}+]{unit}"),
-        })
+        age_band(age.as_str())
     }
+}
+
+/// The band that contains an age, such as `[30-39]`; `None` if it has no number.
+pub fn age_band(age: &str) -> Option<String> {
+    let [low, high] = bounds(age)?;
+    let first = BANDS.iter().rfind(|first| **first <= low)?;
+    let unit = if age.contains('岁') { "岁" } else { "" };
+    Some(match BANDS.iter().find(|next| **next > high) {
+        Some(next) => format!("[{first}-{}]{unit}", next - 1),
+        None => format!("[{first}+]{unit}"),
+    })
 }
 
 /// An age without a unit: `cancer at 42`, but not `at 42 cm`, `at 14:30` or `at 20 and 30 cm`.

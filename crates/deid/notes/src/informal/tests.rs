@@ -23,7 +23,7 @@ fn marked(cleaner: Cleaner<'_>, record: &[(Kind, &str)], text: &str) -> String {
     let mentions = &|text: &str| find_mentions(text, record.iter().copied(), days);
     let note = Note { text, known: &[], mentions };
     let mut marked = text.to_owned();
-    for finding in cleaner.clean_note(note, &Tags, &mut String::new(), None).iter().rev() {
+    for finding in cleaner.clean_note(note, &Tags, &mut String::new(), None).found.iter().rev() {
         marked.insert(finding.end, '}');
         marked.insert(finding.start, '{');
     }

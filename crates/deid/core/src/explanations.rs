@@ -1,4 +1,4 @@
-//! The decisions of `clean-text` in a run, collected for the steward.
+//! Why `clean-text` has removed or kept each piece in a run, collected for the steward.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -8,11 +8,11 @@ use sha2::{Digest, Sha256};
 
 use crate::kind::Kind;
 
-/// Collects decisions from all threads. It grows with their number.
-pub struct Decisions {
+/// Collects explanations from all threads. It grows with their number.
+pub struct Explanations {
     quotes: bool,
     /// A run may read a record several times, so a text is kept once, by its place and hash.
-    texts: Mutex<BTreeMap<TextKey, Vec<Decided>>>,
+    texts: Mutex<BTreeMap<TextKey, Vec<Explained>>>,
 }
 
 type TextKey = (TextPlace, [u8; 32]);
@@ -30,8 +30,8 @@ pub struct TextPlace {
     pub occurrence: u32,
 }
 
-/// A decision about a piece of a text.
-pub struct Decided {
+/// A piece of a text, and why it was removed or kept.
+pub struct Explained {
     /// The line where the piece begins, from 1.
     pub line: u64,
     /// Its first character in that line, from 1.
@@ -47,35 +47,35 @@ pub struct Decided {
     pub text: Option<String>,
 }
 
-impl Decided {
+impl Explained {
     /// Copies a decision; with its words if `quotes` is set.
-    pub fn new(decision: &Decision<'_>, quotes: bool) -> Decided {
+    pub fn new(decision: &Decision<'_>, quotes: bool) -> Explained {
         let Decision { line, column, text, kind, reason } = *decision;
         let (length, removed) = (text.chars().count(), decision.is_removed());
-        Decided { line, column, length, kind, reason, removed, text: quotes.then(|| text.into()) }
+        Explained { line, column, length, kind, reason, removed, text: quotes.then(|| text.into()) }
     }
 }
 
-impl Decisions {
+impl Explanations {
     /// An empty collection. It holds words of the texts only if `quotes` is set.
-    pub fn new(quotes: bool) -> Decisions {
-        Decisions { quotes, texts: Mutex::default() }
+    pub fn new(quotes: bool) -> Explanations {
+        Explanations { quotes, texts: Mutex::default() }
     }
 
     pub(crate) fn quotes(&self) -> bool {
         self.quotes
     }
 
-    pub(crate) fn add(&self, place: TextPlace, text: &str, decided: Vec<Decided>) {
-        if !decided.is_empty() {
+    pub(crate) fn add(&self, place: TextPlace, text: &str, explained: Vec<Explained>) {
+        if !explained.is_empty() {
             let text = (place, Sha256::digest(text).into());
-            self.texts.lock().unwrap_or_else(PoisonError::into_inner).insert(text, decided);
+            self.texts.lock().unwrap_or_else(PoisonError::into_inner).insert(text, explained);
         }
     }
 
-    /// Takes all decisions, in the order of files, records and places.
-    pub fn take(&self) -> impl Iterator<Item = (TextPlace, Vec<Decided>)> {
+    /// Takes all explanations, in the order of files, records and places.
+    pub fn take(&self) -> impl Iterator<Item = (TextPlace, Vec<Explained>)> {
         let texts = std::mem::take(&mut *self.texts.lock().unwrap_or_else(PoisonError::into_inner));
-        texts.into_iter().map(|((place, _), decided)| (place, decided))
+        texts.into_iter().map(|((place, _), explained)| (place, explained))
     }
 }

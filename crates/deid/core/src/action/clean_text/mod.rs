@@ -5,31 +5,35 @@
 //! offset, that of `shift-date`, and names get surrogates under the study's key, so that one person
 //! is called the same in all notes of a study.
 
+mod span_rules;
+
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use medveil_errors::Coded;
 use medveil_identifiers::kind_set::KindSet;
 use medveil_notes::{
     Cleaner, DEMOGRAPHICS, Days, EnglishModel, Finding, Key, Known, LanguageModel, Model, Note,
-    StandIns, Surrogates, Tags, concerns_relative, find_mentions,
+    Replacement, StandIns, Surrogates, Tags, concerns_relative, find_mentions, keep_layout,
+    write_replaced,
 };
-use medveil_schema::{Identifiers, PatientRecord, PatientRecords};
+use medveil_schema::{Hit, Identifiers, PatientRecord, PatientRecords};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
-    Action, Cell, Change, Document, Effect, Method, Output, Parameter, ParameterError, Reads,
-    Refusal, Secret, Shape, ShiftDate, Site, Takes, Transform,
+    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal,
+    Secret, Shape, ShiftDate, Site, Takes, Transform,
 };
 use crate::code::calendar::{Date, Precision};
-use crate::decisions::{Decided, Decisions, TextPlace};
+use crate::explanations::{Explained, Explanations, TextPlace};
 use crate::extract::{Extract, Notice};
 use crate::identity::PatientIndex;
 use crate::kind::{Kind, Text};
 use crate::known_list::KnownList;
 use crate::plan::TextRules;
+use crate::spans::{CleanedText, Pass, PlainText, Span, SpanRules};
 use crate::study::Prf;
 use crate::text_issues::TextIssue;
 
@@ -208,13 +212,9 @@ impl Action for CleanText {
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
-        let language = self.language()?;
         let mut kept = self.keep.clone();
         let TextRules { keeps_ages, hidden, .. } = self.rules;
         kept.extend((keeps_ages && !hidden.contains(Kind::Age)).then_some(Kind::Age));
-        let cleaner = Cleaner::new(Model::built_in(), self.caution)
-            .with_language_model(language)
-            .with_demographics(hidden);
         let shifted = self.shifted_dates.as_ref();
         let own = shifted.map_or_else(|| json!({}), |dates| dates.parameters.clone());
         let shift: ShiftDate = self.rules.shift.map_or_else(|| super::parameters(own), Ok)?;
@@ -225,20 +225,23 @@ impl Action for CleanText {
         let moves_weekdays = is_shifted && !kept.contains(&Kind::EventDate);
         let weekdays = moves_weekdays.then(|| shift.without_truncation().prepare(site));
         Ok(Box::new(TextCleaner {
-            cleaner: cleaner.with_english_model(self.english()?).except_kinds(&kept),
+            action: self.clone(),
+            cleaner: OnceLock::new(),
+            kept: KindSet::of(&kept),
             surrogates,
             hidden,
             prf: site.study.prf(&["clean-text"]),
             common_days: shifted.map(|dates| Arc::clone(&dates.common)),
+            shifts_in_columns: self.rules.shifts_in_columns,
             withheld_days: site
                 .study
                 .extract()
                 .filter(|_| self.rules.shifts_in_columns)
-                .and_then(|it| withheld_days(it)),
+                .and_then(|extract| withheld_days(extract)),
             dates: shift.prepare(site)?,
             weekdays: weekdays.transpose()?,
             list: site.study.known().cloned(),
-            decisions: site.study.decisions().cloned(),
+            explanations: site.study.explanations().cloned(),
             label: site.label.into(),
             extract: site.study.extract().cloned(),
             patients: site.study.patients().cloned(),
@@ -246,80 +249,68 @@ impl Action for CleanText {
     }
 }
 
+/// More identifiers than these are those of a Bundle with many people.
+const MAX_TOLD: usize = 64;
+
 struct TextCleaner {
-    cleaner: Cleaner<'static>,
+    action: CleanText,
+    /// Made for the first text, since a check needs no model. `None` if one is missing.
+    cleaner: OnceLock<Option<Cleaner<'static>>>,
+    kept: KindSet,
     surrogates: bool,
     hidden: KindSet,
     prf: Prf,
     /// `Some` if dates are shifted even where other identifiers become tags.
     common_days: Option<Arc<BTreeSet<String>>>,
+    shifts_in_columns: bool,
     /// The days that tables withhold as common, if the dates in a column of notes may be shifted.
     withheld_days: Option<BTreeSet<i32>>,
     dates: Box<dyn Transform>,
     /// The shift by which weekdays move, in a run that shifts dates.
     weekdays: Option<Box<dyn Transform>>,
     list: Option<Arc<KnownList>>,
-    decisions: Option<Arc<Decisions>>,
+    explanations: Option<Arc<Explanations>>,
     label: Arc<str>,
     extract: Option<Arc<Extract>>,
     patients: Option<Arc<PatientIndex>>,
 }
 
 impl TextCleaner {
-    /// Reduces RTF and escaped HTML to their text first. What cannot be read is removed.
-    fn clean_formatted(&self, value: &str, cell: &Cell<'_>, out: &mut String) -> Effect {
-        let text = match medveil_documents::embedded_text(value) {
-            None => return self.clean(value, cell, out),
-            Some(Ok(text)) if !text.is_empty() => text,
-            Some(_) => return Effect::Removed,
-        };
-        let start = out.len();
-        if self.clean(&text, cell, out) == Effect::Kept {
-            out.replace_range(start.., &text);
-        }
-        Effect::Replaced
+    fn load(&self) -> Option<Cleaner<'static>> {
+        let cleaner = Cleaner::new(Model::built_in(), self.action.caution)
+            .with_language_model(self.action.language().ok()?)
+            .with_english_model(self.action.english().ok()?)
+            .with_demographics(self.hidden);
+        Some(cleaner.except_kinds(&Vec::from_iter(self.kept.iter())))
     }
 
-    /// Cleans a text, and then replaces the identifiers of the run that are still in it.
-    fn clean(&self, text: &str, cell: &Cell<'_>, out: &mut String) -> Effect {
+    /// The text after all [passes](Pass); `None` if none has replaced anything.
+    fn clean(&self, text: &str, cell: &Cell<'_>) -> Result<Option<String>, Refusal> {
         let has_schema =
             self.extract.as_ref().is_some_and(|extract| !extract.schema().tables().is_empty());
         if has_schema && text.len() <= 4 && crate::cell::is_missing(text) {
-            return Effect::Kept;
+            return Ok(None);
         }
-        let start = out.len();
-        let mut effect = self.replace_findings(text, cell, out);
-        let Some(extract) = &self.extract else { return effect };
-        let patient = cell.subject.map(Secret::identity).unwrap_or_default();
-        let mut rest = if effect == Effect::Kept { text } else { &out[start..] };
+        let cleaner = self.cleaner.get_or_init(|| self.load()).as_ref().ok_or(Refusal::NoModel)?;
+        let cleaned = self.replace_findings(cleaner, text, cell);
+
+        let rest = cleaned.as_deref().unwrap_or(text);
+        let residue = self.residue(rest, cell);
+        if residue.is_empty() {
+            return Ok(cleaned);
+        }
         let mut checked = String::new();
-        let find = |text: &str| {
-            let owners = self.numbers(&patient);
-            let hits = owners.filter_map(|owner| extract.index().identifiers().find(text, owner));
-            hits.min_by_key(|hit| hit.span.start)
-        };
-        while let Some(hit) = find(rest) {
-            checked.push_str(&rest[..hit.span.start]);
-            Tags.write(
-                hit.kind,
-                "",
-                text.contains(medveil_identifiers::name::is_han),
-                &mut checked,
-            );
-            checked.extend(rest[hit.span.clone()].matches(['\n', '\t']));
-            rest = &rest[hit.span.end..];
-            let (file, record) = cell.record.origin();
-            extract.notice(&file, &self.label, Notice::Residual(hit.kind), record);
-        }
-        if !checked.is_empty() {
-            checked.push_str(rest);
-            out.replace_range(start.., &checked);
-            effect = Effect::Replaced;
-        }
-        effect
+        write_replaced(rest, &residue, &mut checked);
+        self.note(Pass::Residue, cell, rest, residue);
+        Ok(Some(checked))
     }
 
-    fn replace_findings(&self, text: &str, cell: &Cell<'_>, out: &mut String) -> Effect {
+    fn replace_findings(
+        &self,
+        cleaner: &Cleaner<'_>,
+        text: &str,
+        cell: &Cell<'_>,
+    ) -> Option<String> {
         // A Bundle may name thousands, whom `known` would compare again for each of its texts.
         let own = match cell.record.told() {
             told if Known::cannot_occur(told, text) => None,
@@ -328,34 +319,93 @@ impl TextCleaner {
         let known: Vec<&Known> =
             own.into_iter().chain(self.list.as_deref().map(KnownList::known)).collect();
         let key = InStudy { cleaner: self, cell, patient_shift: OnceCell::new() };
-        let start = out.len();
-        let stand_ins: &dyn StandIns = &key;
         let patient = cell.subject.map(Secret::identity).unwrap_or_default();
         let mentions = &|text: &str| self.mentions(text, &patient, cell.record.told());
         let note = Note { text, known: &known, mentions };
-        let found = match &self.decisions {
-            None => self.cleaner.clean_note(note, stand_ins, out, None),
-            Some(decisions) => {
-                let mut decided = Vec::new();
-                let found = self.cleaner.clean_note(
+
+        let mut out = String::with_capacity(text.len());
+        let cleaned = match &self.explanations {
+            None => cleaner.clean_note(note, &key, &mut out, None),
+            Some(explanations) => {
+                let mut explained = Vec::new();
+                let cleaned = cleaner.clean_note(
                     note,
-                    stand_ins,
-                    out,
+                    &key,
+                    &mut out,
                     Some(&mut |decision| {
-                        decided.push(Decided::new(decision, decisions.quotes()));
+                        explained.push(Explained::new(decision, explanations.quotes()));
                     }),
                 );
                 let ((file, record), label) = (cell.record.origin(), Arc::clone(&self.label));
                 let place = TextPlace { file, record, label, occurrence: cell.occurrence };
-                decisions.add(place, text, decided);
-                found
+                explanations.add(place, text, explained);
+                cleaned
             }
         };
-        self.count_issues(text, &patient, &found, cell);
+        self.count_issues(text, &patient, &cleaned.found, cell);
 
-        // A weekday is no finding.
-        let has_moved = matches!(key.patient_shift.get(), Some(Some(_))) && out[start..] != *text;
-        if found.is_empty() && !has_moved { Effect::Kept } else { Effect::Replaced }
+        let is_changed = !cleaned.found.is_empty() || !cleaned.stamps.is_empty();
+        if !cleaned.stamps.is_empty() {
+            let mut unstamped = String::new();
+            write_replaced(text, &cleaned.replacements, &mut unstamped);
+            self.note(Pass::Stamps, cell, &unstamped, cleaned.stamps);
+        }
+        self.note(Pass::Findings, cell, text, cleaned.replacements);
+        is_changed.then_some(out)
+    }
+
+    /// Tags for the identifiers of the record and of the run that are still in a text.
+    fn residue(&self, text: &str, cell: &Cell<'_>) -> Vec<Replacement> {
+        let patient = cell.subject.map(Secret::identity).unwrap_or_default();
+        let told = Some(cell.record.told()).filter(|told| told.len() <= MAX_TOLD);
+        let (mut residue, mut waiting, mut next) = (Vec::new(), Vec::new(), Some(0..text.len()));
+        while let Some(part) = next.take().or_else(|| waiting.pop()) {
+            let rest = &text[part.clone()];
+            let hit = self.find_indexed(rest, &patient).or_else(|| {
+                told?.iter().find_map(|(kind, value)| {
+                    Some(Hit { span: self.find_exactly(rest, *kind, value)?, kind: *kind })
+                })
+            });
+            let Some(Hit { span, kind }) = hit else { continue };
+
+            // INVARIANT: a checker searches each part between two hits alone, and finds nothing.
+            let piece = part.start + span.start..part.start + span.end;
+            waiting.extend([piece.end..part.end, part.start..piece.start]);
+
+            let mut stand_in = String::new();
+            let chinese = text.contains(medveil_identifiers::name::is_han);
+            write_tag(kind, &rest[span.clone()], chinese, &mut stand_in);
+            keep_layout(&rest[span], &mut stand_in);
+            residue.push(Replacement { piece, kind: Some(kind), stand_in });
+            if let Some(extract) = &self.extract {
+                let (file, record) = cell.record.origin();
+                extract.notice(&file, &self.label, Notice::Residual(kind), record);
+            }
+        }
+        residue.sort_by_key(|replacement| replacement.piece.start);
+        residue
+    }
+
+    /// The first identifier of the run in a text.
+    fn find_indexed(&self, text: &str, patient: &str) -> Option<Hit> {
+        let identifiers = self.identifiers()?;
+        let hits = self.numbers(patient).filter_map(|owner| identifiers.find(text, owner));
+        hits.min_by_key(|hit| hit.span.start)
+    }
+
+    /// Notes what a pass has replaced, for the run's decisions.
+    fn note(&self, pass: Pass, cell: &Cell<'_>, text: &str, replacements: Vec<Replacement>) {
+        if replacements.is_empty() {
+            return;
+        }
+        let spans = replacements.into_iter().map(|Replacement { piece, kind, stand_in }| Span {
+            start: piece.start as u32,
+            end: piece.end as u32,
+            kind: kind.map_or("", Kind::name).to_owned(),
+            stand_in,
+        });
+        let text = self.fingerprint(pass, cell, text);
+        cell.record.note_cleaned(CleanedText { text, spans: spans.collect() });
     }
 
     fn identifiers(&self) -> Option<&Identifiers> {
@@ -377,8 +427,6 @@ impl TextCleaner {
 
     /// Where a text mentions its patient's record, or what its own row or message has `told`.
     fn mentions(&self, text: &str, patient: &str, told: &[(Kind, String)]) -> Vec<Finding> {
-        /// More values are those of a Bundle with many people.
-        const MAX_TOLD: usize = 64;
         let stays = DEMOGRAPHICS.without(self.hidden).without(KindSet::of(&[Kind::BirthDate]));
         let records: Vec<PatientRecord<'_>> = self.records_of(patient).collect();
         let days = Days(records.iter().fold(0, |days, record| days | record.days().0));
@@ -476,18 +524,12 @@ fn known(told: &[(Kind, String)]) -> Arc<Known> {
 
 impl Transform for TextCleaner {
     fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
-        let value = cell.value.0;
-        if !Document::is_encoded(value) {
-            return Ok(self.clean_formatted(value, cell, out));
-        }
         // A value that is not text is removed: nothing has checked its content.
-        let Some(document) = Document::read(value) else { return Ok(Effect::Removed) };
-        let mut text = String::new();
-        let effect = self.clean_formatted(document.text(), cell, &mut text);
-        if effect == Effect::Replaced {
-            out.push_str(&Document::write(&text));
-        }
-        Ok(effect)
+        let Some(plain) = PlainText::read(cell.value.0) else { return Ok(Effect::Removed) };
+        let cleaned = self.clean(plain.text(), cell)?;
+        let Some(released) = plain.encode(cleaned) else { return Ok(Effect::Kept) };
+        out.push_str(&released);
+        Ok(Effect::Replaced)
     }
 
     fn reads(&self) -> Reads {
@@ -496,6 +538,10 @@ impl Transform for TextCleaner {
 
     fn asks_who(&self) -> bool {
         true
+    }
+
+    fn span_rules(&self) -> Option<&dyn SpanRules> {
+        Some(self)
     }
 }
 
@@ -510,7 +556,7 @@ struct InStudy<'a> {
 impl StandIns for InStudy<'_> {
     fn write(&self, kind: Kind, piece: &str, chinese: bool, out: &mut String) {
         if self.cleaner.hidden.contains(kind) {
-            return out.extend(["[", if chinese { kind.title().zh } else { kind.name() }, "]"]);
+            return write_kind(kind, chinese, out);
         }
         let has_surrogate = match &self.cleaner.common_days {
             Some(common) if kind == Kind::EventDate => !common.contains(&ShiftedDates::day(piece)),
@@ -519,10 +565,10 @@ impl StandIns for InStudy<'_> {
                     || kind == Kind::EventDate && self.cleaner.shifts_in_column(piece, self.cell)
             }
         };
-        if has_surrogate {
+        if has_surrogate && kind != Kind::Age {
             Surrogates(self).write(kind, piece, chinese, out);
         } else {
-            Tags.write(kind, piece, chinese, out);
+            write_tag(kind, piece, chinese, out);
         }
     }
 
@@ -535,6 +581,29 @@ impl StandIns for InStudy<'_> {
             Some(Date::parse(&moved)?.date.day_number() - Date::parse(ANY_DAY)?.date.day_number())
         })
     }
+}
+
+/// The tag for a piece. That of an age says `90+`, so it needs a piece that says so too.
+fn write_tag(kind: Kind, piece: &str, chinese: bool, out: &mut String) {
+    if kind == Kind::Age && !may_be_over_89(piece) {
+        write_kind(kind, chinese, out);
+    } else {
+        Tags.write(kind, piece, chinese, out);
+    }
+}
+
+/// A tag that gives nothing but the kind.
+fn write_kind(kind: Kind, chinese: bool, out: &mut String) {
+    out.extend(["[", if chinese { kind.title().zh } else { kind.name() }, "]"]);
+}
+
+fn may_be_over_89(age: &str) -> bool {
+    const WORDS: [&str; 9] =
+        ["ninet", "hundred", "nonagen", "centen", "九", "百", "9旬", "耄", "期颐"];
+    let age = crate::cell::text(age).to_lowercase();
+    let mut numbers = age.split(|c: char| !c.is_ascii_digit());
+    numbers.any(|number| number.parse::<u32>().is_ok_and(|years| years >= 90))
+        || WORDS.iter().any(|word| age.contains(word))
 }
 
 impl Key for InStudy<'_> {
