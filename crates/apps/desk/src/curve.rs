@@ -127,7 +127,10 @@ async fn measure(
 }
 
 fn percent(share: Option<f64>) -> String {
-    share.map_or_else(|| "–".to_owned(), |share| format!("{:.1} %", share * 100.0))
+    share.map_or_else(
+        || "–".to_owned(),
+        |share| format!("{} %", medveil_report::percentage(share, 1)),
+    )
 }
 
 /// A line from zero to the highest value. The table below has the same figures as text.

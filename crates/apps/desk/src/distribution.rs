@@ -175,10 +175,7 @@ impl Scale {
 }
 
 fn percent(share: f64) -> String {
-    match share * 100.0 {
-        percent if percent > 0.0 && percent < 1.0 => "< 1 %".to_owned(),
-        percent => format!("{percent:.0} %"),
-    }
+    format!("{} %", medveil_report::percentage(share, 0))
 }
 
 /// The number in a cell, or the year of its date. A band counts as its midpoint, and an open one

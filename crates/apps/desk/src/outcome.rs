@@ -1,7 +1,7 @@
 //! Shows what a run did to the whole release.
 
 use maud::{Markup, html};
-use medveil_report::{Warning, html::verdict_panel};
+use medveil_report::{Warning, html::verdict_panel, percentage};
 use medveil_web::Look;
 use medveil_words::Text;
 
@@ -85,8 +85,11 @@ pub(crate) fn refusal(look: &Look, work: &Work, run: &Run, failed: &Failed) -> M
     }
 }
 
+fn percent(share: f64) -> String {
+    format!("{} %", percentage(share, 1))
+}
+
 pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Markup {
-    let percent = |share: f64| format!("{:.1} %", share * 100.0);
     let figure = |name: &'static str, remark: &str, value: &dyn Fn(Totals) -> Option<String>| {
         let Some(shown) = value(now) else {
             return (name, "–".to_owned(), html! { (look.say("not measured", "未评估")) });

@@ -13,6 +13,7 @@
 //! finds the level under GB/T 42460, `lost` the lost columns and `treated` the changed ones.
 //! `manifest` lists everything that leaves. `recoding` describes local recoding, and `variables`
 //! what is left of each variable. `needs` and `risks` arrange both for those who decide.
+//! `share` writes percentages.
 
 use medveil_deid_core::assess::{
     Assessment, Breach, Earlier, Evaluation, Joined, Measurement, Recipient, evaluate,
@@ -47,6 +48,7 @@ mod recoding;
 mod risks;
 mod rule_names;
 mod search;
+mod share;
 mod sharing;
 mod treated;
 mod variables;
@@ -63,6 +65,7 @@ pub use lost::{lost_needs, unmet_needs};
 pub use manifest::{Manifest, ManifestColumn, ManifestEntry, Statement};
 pub use recoding::LocalRecoding;
 pub use search::SearchReport;
+pub use share::{percentage, percentage_up};
 pub use sharing::Sharing;
 pub use treated::{Treatment, treated_in};
 pub use variables::{VARIABLES_TITLE, describe_outcomes, mean_error};

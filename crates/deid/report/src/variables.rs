@@ -6,7 +6,7 @@ use medveil_deid_core::account::{Difference, Outcomes, Unit, Variable};
 use medveil_deid_core::kind::Kind;
 use medveil_words::{Text, Words, words};
 
-use crate::Conclusion;
+use crate::{Conclusion, percentage};
 
 impl Conclusion {
     /// A line for each variable that is needed or has lost detail. The needed ones come first, and
@@ -55,7 +55,7 @@ pub fn describe_outcomes(variable: &Variable, outcomes: Outcomes) -> Words {
     ];
     let mut parts = Vec::new();
     for (count, Text { en, zh }) in counts.into_iter().filter(|(count, _)| *count > 0) {
-        let share = percent(outcomes.share(count));
+        let share = percentage(outcomes.share(count), 0);
         parts.push(words!("{share} % {en}", "{share}% {zh}"));
     }
     if let Some(Words { en, zh }) = mean_error(variable, outcomes) {
@@ -112,13 +112,4 @@ fn loss(variable: &Variable) -> f64 {
     let all = variable.entry.all;
     let changed = if variable.difference == Difference::Shifted { 0 } else { all.changed };
     all.share(changed + all.missing())
-}
-
-/// Never rounds some values to none, or to all.
-fn percent(share: f64) -> String {
-    match (share * 100.0).round_ties_even() as u32 {
-        0 => "<1".to_owned(),
-        100 if share < 1.0 => ">99".to_owned(),
-        whole => whole.to_string(),
-    }
 }

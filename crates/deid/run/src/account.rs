@@ -11,13 +11,15 @@ use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::needs::{Calendar, NamedItem, Needs, Precision};
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::receipt::{FileReceipt, MAX_DETAILED_FILES};
+use medveil_deid_core::receipt::FileReceipt;
 use medveil_report::FileReport;
 use medveil_schema::{Column, Table};
 use medveil_words::Text;
 
 use crate::flattened::{FlatAccount, shifts_dates};
+use crate::listing::groups_files;
 use crate::request::Request;
+use crate::source::Source;
 
 /// The variables of a release so far.
 pub(crate) struct Account<'a> {
@@ -29,8 +31,8 @@ pub(crate) struct Account<'a> {
 }
 
 impl<'a> Account<'a> {
-    pub(crate) fn new(plan: &'a Plan, files: usize) -> Self {
-        let merges_files = files > MAX_DETAILED_FILES;
+    pub(crate) fn new(plan: &'a Plan, sources: &[Source]) -> Self {
+        let merges_files = groups_files(sources);
         Account { plan, needs: plan.needs(), merges_files, variables: Vec::new() }
     }
 

@@ -362,7 +362,7 @@ fn overall_risk(risk: &OverallRisk) -> String {
 }
 
 fn percent(value: f64) -> String {
-    format!("{:.2} %", value * 100.0)
+    format!("{} %", medveil_report::percentage(value, 2))
 }
 
 fn with_interval(estimate: &Estimate) -> String {

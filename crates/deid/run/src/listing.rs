@@ -1,16 +1,25 @@
 //! Collects the entries of the files for report and receipt.
 //!
-//! In a run of more than [`MAX_DETAILED_FILES`] files, similar files share one entry of the report.
-//! The receipt still binds each file by its roots, but has rule counts and checkpoints only for the
-//! first file of a group.
+//! In a run of [many files](groups_files), similar ones share one entry of the report. The receipt
+//! still binds each file by its roots, but has rules and checkpoints only for the first of a group.
 
 use std::collections::BTreeMap;
 
+use medveil_deid_core::job::Counts;
 use medveil_deid_core::loss::Loss;
 use medveil_deid_core::merkle::Checkpoints;
-use medveil_deid_core::receipt::{FileReceipt, MAX_DETAILED_FILES};
+use medveil_deid_core::receipt::{FileReceipt, MAX_DETAILED_FILES, RuleReceipt};
 use medveil_report::{FileReport, Warning};
 use medveil_words::Words;
+
+use crate::source::Source;
+
+/// Whether the files are so many, or so small, that an entry for each would outweigh the data.
+pub(super) fn groups_files(sources: &[Source]) -> bool {
+    let bytes: u64 = sources.iter().map(|source| source.size).sum();
+    let files = sources.len();
+    files > MAX_DETAILED_FILES || files > MAX_SMALL_FILES && bytes / (files as u64) < SMALL_FILE
+}
 
 /// The entries so far, by the index of their file in the run.
 pub(super) struct FileListing {
@@ -22,10 +31,9 @@ pub(super) struct FileListing {
 }
 
 impl FileListing {
-    /// An empty listing for a run of so many files.
-    pub(super) fn new(files: usize) -> FileListing {
+    pub(super) fn new(sources: &[Source]) -> FileListing {
         FileListing {
-            groups_files: files > MAX_DETAILED_FILES,
+            groups_files: groups_files(sources),
             receipts: BTreeMap::new(),
             reports: BTreeMap::new(),
             groups: BTreeMap::new(),
@@ -38,7 +46,9 @@ impl FileListing {
         if let Some((group, files)) = self.reports.get_mut(&first) {
             merge(group, report);
             *files += 1;
-            receipt.rules = Vec::new();
+            let detailed = self.receipts.get_mut(&first).expect("each report has its entry");
+            add_unseen_rules(detailed, std::mem::take(&mut receipt.rules));
+            receipt.like = Some(first);
             receipt.input.checkpoints = Checkpoints::default();
             receipt.output.checkpoints = Checkpoints::default();
         } else {
@@ -63,8 +73,8 @@ impl FileListing {
 struct GroupKey {
     format: String,
     /// The columns of a table. In other formats, the rules that add noise: a later release reads
-    /// the privacy loss from the rules in the receipt.
-    places: Vec<String>,
+    /// the privacy loss from the rules in the receipt. Each comes with its rule and its action.
+    places: Vec<(String, Option<usize>, String)>,
     identified: Vec<String>,
 }
 
@@ -79,13 +89,28 @@ impl GroupKey {
         let items = report.items.iter().filter(|item| is_table || item.loss.is_some());
         Some(GroupKey {
             format: report.format.clone(),
-            places: items.map(|item| item.place.clone()).collect(),
+            places: items
+                .map(|item| (item.place.clone(), item.rule, item.action.clone()))
+                .collect(),
             identified: report
                 .assessment
                 .iter()
                 .flat_map(|table| table.identified.clone())
                 .collect(),
         })
+    }
+}
+
+/// Lists the rules that only a later file of the group has met, without their counts. A reader
+/// learns from the rules which files have pseudonyms or cleaned text.
+fn add_unseen_rules(first: &mut FileReceipt, rules: Vec<RuleReceipt>) {
+    for rule in rules {
+        let is_seen = first.rules.iter().any(|seen| {
+            (seen.rule, &seen.matched, &seen.action) == (rule.rule, &rule.matched, &rule.action)
+        });
+        if !is_seen {
+            first.rules.push(RuleReceipt { counts: Counts::default(), ..rule });
+        }
     }
 }
 
@@ -146,3 +171,9 @@ fn group_warning(files: usize) -> Warning {
 }
 
 const MAX_SIMILAR_WARNINGS: usize = 10;
+
+/// The mean size in bytes below which files are small. An entry in full has about 4 kB.
+const SMALL_FILE: u64 = 16_000;
+
+/// The highest number of small files that are described one by one.
+const MAX_SMALL_FILES: usize = 50;

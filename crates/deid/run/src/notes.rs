@@ -5,6 +5,7 @@ use medveil_deid_core::action::Refusal;
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::needs::Selection;
 use medveil_errors::Coded;
+use medveil_report::percentage;
 use medveil_table::{Fate, SharedFacts, TableOutcome};
 use medveil_words::{Text, Words, words};
 
@@ -46,14 +47,14 @@ pub(super) fn of_table(
     for ((column, counts), refused) in outcome.columns.iter().zip(&outcome.refused) {
         let (Some((refusal, row)), gone) = (refused, counts.invalid) else { continue };
         let all = gone + counts.kept + counts.changed + counts.removed;
-        let share = 100.0 * gone as f64 / all.max(1) as f64;
+        let share = percentage(gone as f64 / all.max(1) as f64, 1);
         let name = column.finding.name.escape_debug().to_string();
         let reason = Words::from(refusal.to_message()).zh;
         let Text { en, zh } = advice_on(*refusal);
         notes.push(words!(
-            "column {name}: {gone} of {all} values were removed ({share:.1} %), the first in row \
+            "column {name}: {gone} of {all} values were removed ({share} %), the first in row \
              {row}: {refusal}; {en}",
-            "列 {name}：{all} 个值中有 {gone} 个被删除（{share:.1} %），首见于第 {row} \
+            "列 {name}：{all} 个值中有 {gone} 个被删除（{share} %），首见于第 {row} \
              行：{reason}；{zh}"
         ));
     }

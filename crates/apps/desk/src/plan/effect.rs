@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
+use medveil_report::percentage;
 use medveil_web::Look;
 use serde_json::Value;
 
@@ -57,7 +58,7 @@ impl Effect<'_> {
         }
         let risk = first(&trial.figures["risk"]);
         let percent = |value: &Value| match value.as_f64() {
-            Some(share) => format!("{:.0} %", share * 100.0),
+            Some(share) => format!("{} %", percentage(share, 0)),
             None => "–".to_owned(),
         };
         let average = |when: &str| percent(&risk[when]["prosecutor"]["average"]["value"]);
@@ -204,11 +205,11 @@ fn treatment_name<'a>(look: &Look, treatment: &'a str) -> &'a str {
 
 /// The share of information that a column retains.
 fn meter(look: &Look, share: f64) -> Markup {
-    let percent = format!("{:.0}", share.clamp(0.0, 1.0).abs() * 100.0);
+    let share = share.clamp(0.0, 1.0).abs();
     html! {
-        meter min="0" max="100" value=(percent)
+        meter min="0" max="100" value=(format!("{:.0}", share * 100.0))
             aria-label=(look.say("Information retained", "信息保留率")) {}
-        small { (percent) (look.say(" % of the information", " % 的信息量")) }
+        small { (percentage(share, 0)) (look.say(" % of the information", " % 的信息量")) }
     }
 }
 
@@ -223,7 +224,7 @@ pub fn information_kept(utility: &Value) -> String {
     let released =
         columns.filter(|it| it["treatment"] != "removed" && it["entropy_kept"].is_number());
     let least = released.map(share).reduce(f64::min);
-    least.map_or_else(|| "–".to_owned(), |share| format!("{:.0} %", share * 100.0))
+    least.map_or_else(|| "–".to_owned(), |share| format!("{} %", percentage(share, 0)))
 }
 
 /// The figures of the first file. They are listed by name.

@@ -5,7 +5,7 @@ use std::fs;
 use axum::response::Response;
 use maud::{Markup, html};
 use medveil_deid_core::{delivery::DeliveryCounts, receipt::Receipt};
-use medveil_report::knowledge;
+use medveil_report::{knowledge, percentage};
 use medveil_run::{Delivery, StudyHistory, trial_delivery};
 use medveil_web::Look;
 use medveil_words::Text;
@@ -87,7 +87,7 @@ pub(super) fn risk(look: &Look, delivery: &Delivery) -> Markup {
     match delivery.risk.zip(delivery.knows) {
         Some((share, knows)) => html! {
             @if delivery.draft { (look.say("Draft: up to ", "草稿：至多 ")) }
-            (format!("{:.1} % ", share * 100.0))
+            (format!("{} % ", percentage(share, 1)))
             small { (outcome::assumption(look, knowledge(knows))) }
         },
         None => html! { (look.say("not measured", "未评估")) },

@@ -10,7 +10,7 @@ use medveil_deid_core::search::{
     solve_locally,
 };
 use medveil_deid_core::utility::{Workload, WorkloadReport};
-use medveil_report::{SearchReport, workload_lines};
+use medveil_report::{SearchReport, percentage, workload_lines};
 use medveil_run::SideFile;
 use medveil_run::temporary::PrivateFolder;
 use medveil_run::{self as dataset, Anonymization, Table, count_at};
@@ -320,7 +320,7 @@ impl Report<'_> {
 
     fn lines(&self, console: &Console) -> Vec<String> {
         let say = |en: &'static str, zh: &'static str| console.text(en, zh);
-        let percent = |share: f64| format!("{:.2} %", share * 100.0);
+        let percent = |share: f64| format!("{} %", percentage(share, 2));
         let (rows, gone) = (self.recoded.rows, self.recoded.suppressed_rows);
         let mut lines = vec![
             format!("{}: {rows}", say("records", "记录数")),
@@ -426,7 +426,7 @@ impl Report<'_> {
             &header,
             rows.map(|((name, shares), loss)| {
                 let shares: Vec<String> =
-                    shares.iter().map(|share| format!("{:.1} %", share * 100.0)).collect();
+                    shares.iter().map(|share| format!("{} %", percentage(*share, 1))).collect();
                 vec![name.escape_debug().to_string(), shares.join("  "), format!("{loss:.4}")]
             }),
         )

@@ -253,7 +253,8 @@ fn a_date_is_the_middle_of_its_true_month_or_season() {
 #[test]
 fn a_needed_date_is_said_to_lose_its_season() {
     let (code, said) = deid(&export(), &format!("{COHORT} --need admit_date"));
-    assert!(code == Some(0) && said.contains("need for `admit_date` is not met"), "{said}");
+    assert!(code == Some(0) && said.contains("dates in `admit_date` are shifted"), "{said}");
+    assert!(said.contains("needs are met") && !said.contains("not met"), "{said}");
 }
 
 #[test]

@@ -136,8 +136,10 @@ pub(super) fn is_needed(loss: &Loss, dictionary: &Schema) -> bool {
 fn files_with_text<'a>(released: &'a Released, read: &Schema) -> Vec<&'a str> {
     let mut files = Vec::new();
     for file in &released.figures.files {
-        let mut cleaning = file.rules.iter().filter(|rule| rule.action == "clean-text");
-        if cleaning.any(|rule| rule.counts.kept + rule.counts.changed > 0)
+        // A file that is like another has no counts, so it may have any text that its rules clean.
+        let rules = &file.detailed(&released.figures.files).rules;
+        let mut cleaning = rules.iter().filter(|rule| rule.action == "clean-text");
+        if cleaning.any(|rule| file.like.is_some() || rule.counts.kept + rule.counts.changed > 0)
             || read
                 .table(&file.path)
                 .is_some_and(|table| table.columns.iter().any(is_kept_narrative))

@@ -83,7 +83,8 @@ fn calendar(calendar: Calendar) -> Words {
     }
 }
 
-/// Whoever needs a date may expect its season.
+/// Whoever needs a date may expect its season. This is no verdict: the conclusion alone judges
+/// needs, and the default calendar promises only intervals.
 fn shifted(needs: &Needs, files: &[FileReport]) -> Option<Words> {
     let names = files.iter().flat_map(|file| {
         let dates = file.items.iter().filter(|item| {
@@ -93,9 +94,9 @@ fn shifted(needs: &Needs, files: &[FileReport]) -> Option<Words> {
     });
     let Words { en, zh } = quoted(names)?;
     Some(words!(
-        "the need for {en} is not met for seasons, months or days, because dates are shifted; if \
-         the study needs more than intervals, set `calendar` in its list of variables",
-        "{zh} 为研究必需，但日期已平移，季节、月份和具体日期均不真实；\
+        "the needed dates in {en} are shifted, so their intervals are true, but not their seasons, \
+         months or days; if the study needs those, set `calendar` in its list of variables",
+        "研究必需的 {zh} 已平移：时间间隔不变，但季节、月份和具体日期均不真实；\
          若研究不只需要时间间隔，请在变量清单中设置 `calendar`"
     ))
 }

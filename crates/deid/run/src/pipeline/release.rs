@@ -100,7 +100,7 @@ impl<'a> Release<'a> {
         let mut review = FileReviewer::new(request.plan, request.study, &schema.extract);
         let mut dictionary =
             DataDictionary::new(request.plan, request.study, model, request.language);
-        let mut listing = FileListing::new(schema.sources.files.len());
+        let mut listing = FileListing::new(&schema.sources.files);
         if recoding.unrehearsed_target.is_none() && !may_grow_classes(schema) {
             let stored = schema.sources.files.iter().flat_map(|source| &source.stored);
             stored.for_each(|table| table.free_when_written());
@@ -268,7 +268,7 @@ impl<'a> ReleaseWriter<'a> {
             revealing_notes,
             flattened: recoding.bound.formats.flatten(),
             amendments: recoding.bound.formats.count_amendments(plan),
-            account: Account::new(plan, schema.sources.files.len()),
+            account: Account::new(plan, &schema.sources.files),
             recoding,
             recorder,
             least_class,

@@ -50,7 +50,7 @@ impl Contents {
     /// Reads the files of a receipt; `None` if one of them is missing or damaged.
     pub(super) fn read(folder: &Path, mut finder: Pseudonyms<'_>, has_noise: bool) -> Option<Self> {
         let (mut contents, receipt) = (Self::default(), read_receipt(folder)?);
-        for file in finder.parents_first(&receipt.files) {
+        for file in &finder.parents_first(&receipt.files) {
             // No patient can be found in a file without records, such as a table in parts.
             let Some(layout) = Layout::of_source(&file.format) else { continue };
             if let Err(fault) = contents.add(folder, file, layout, &mut finder, has_noise) {
@@ -195,7 +195,7 @@ pub(super) fn each_file(
     mut take: impl FnMut(&str, Vec<Option<String>>),
 ) -> Option<()> {
     let receipt = read_receipt(folder)?;
-    for file in finder.parents_first(&receipt.files) {
+    for file in &finder.parents_first(&receipt.files) {
         let Some(layout) = Layout::of_source(&file.format) else { continue };
         let index = layout.access().index(layout.released(), &folder.join(&file.path)).ok()?;
         let pseudonyms = finder.in_file(file, layout.released(), |column| index.patients(column));

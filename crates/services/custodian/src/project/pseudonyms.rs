@@ -37,8 +37,8 @@ impl<'a> Pseudonyms<'a> {
         Self { plan: Some(plan), ..Self::default() }
     }
 
-    /// The files, each after those through which it reaches its patients.
-    pub(super) fn parents_first<'b>(&self, files: &'b [FileReceipt]) -> Vec<&'b FileReceipt> {
+    /// The files with their rules, each after those through which it reaches its patients.
+    pub(super) fn parents_first(&self, files: &[FileReceipt]) -> Vec<FileReceipt> {
         let mut depths = vec![0; self.schema.len()];
         for _ in 0..MAX_DEPTH {
             for (at, file) in self.schema.iter().enumerate() {
@@ -47,7 +47,11 @@ impl<'a> Pseudonyms<'a> {
                 depths[at] = above.map(|(parent, _)| depths[parent] + 1).max().unwrap_or(0);
             }
         }
-        let mut files: Vec<_> = files.iter().collect();
+        let mut files =
+            Vec::from_iter(files.iter().map(|file| FileReceipt {
+                rules: file.detailed(files).rules.clone(),
+                ..file.clone()
+            }));
         files.sort_by_cached_key(|file| self.position(file).map_or(0_usize, |at| depths[at]));
         files
     }

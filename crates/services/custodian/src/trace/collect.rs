@@ -107,7 +107,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (tags, tagged) = Default::default();
         let mut collector = Collector { salt, members, tags, tagged, prefix: 0 };
         for file in &receipt.files {
-            collector.add_file(&folder, file)?;
+            collector.add_file(&folder, file, &file.detailed(&receipt.files).rules)?;
         }
         let Collector { mut tags, prefix, .. } = collector;
         tags.sort_unstable();
@@ -133,7 +133,12 @@ struct Collector {
 }
 
 impl Collector {
-    fn add_file(&mut self, folder: &Path, file: &FileReceipt) -> Result<(), Reason> {
+    fn add_file(
+        &mut self,
+        folder: &Path,
+        file: &FileReceipt,
+        rules: &[RuleReceipt],
+    ) -> Result<(), Reason> {
         let Some(layout) = Layout::of_source(&file.format) else { return Ok(()) };
         let path = folder.join(&file.path);
         if file.output.records == 0 {
@@ -143,7 +148,7 @@ impl Collector {
             // The basic profile of DICOM gives the patient a pseudonym.
             matches!(rule.action.as_str(), "pseudonymize" | "hash" | "profile")
         };
-        let mut rules = file.rules.iter().filter(is_pseudonym).peekable();
+        let mut rules = rules.iter().filter(is_pseudonym).peekable();
         if rules.peek().is_none() {
             return Ok(());
         }

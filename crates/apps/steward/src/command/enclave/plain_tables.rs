@@ -78,7 +78,9 @@ impl PlainTables {
             };
             let header = header.map_err(|error| Failure::invalid(error.located(&file.path)))?;
 
-            let mut table = Table { file: name, ..layout::table(model, file, &header, dialect)? };
+            let detailed = file.detailed(&receipt.files);
+            let mut table =
+                Table { file: name, ..layout::table(model, detailed, &header, dialect)? };
             for (at, column) in table.columns.iter_mut().enumerate() {
                 column.label = self.label(&file.path, column.name.trim());
                 column.key = if is_linked && table.link == Link::Patient(at) {
@@ -88,7 +90,7 @@ impl PlainTables {
                 };
             }
             self.tables.push(table);
-            let inexact = layout::inexact(model, file, &header);
+            let inexact = layout::inexact(model, detailed, &header);
             self.inexact.extend(inexact.iter().map(|variable| format!("{prefix}{variable}")));
         }
         Ok(())
@@ -100,7 +102,7 @@ impl PlainTables {
         for file in &receipt.files {
             let Some(model) = schema.table(&file.path) else { continue };
             let all = Vec::from_iter(model.columns.iter().map(|column| column.name.clone()));
-            self.inexact.extend(layout::inexact(model, file, &all));
+            self.inexact.extend(layout::inexact(model, file.detailed(&receipt.files), &all));
         }
         self.inexact.sort();
         self.inexact.dedup();
