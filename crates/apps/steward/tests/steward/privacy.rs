@@ -53,7 +53,7 @@ fn the_built_in_plans_release_a_hospital_of_a_thousand_and_verify() {
     }
     // The receipt also covers the result of the search, so a changed level is detected.
     let receipt = home.text("gbt-37964-controlled-visits.csv/receipt.json");
-    let forged = receipt.replacen("\"level\": 1", "\"level\": 0", 1);
+    let forged = receipt.replacen("\"level\":1,\"highest", "\"level\":0,\"highest", 1);
     assert_ne!(forged, receipt);
     home.write("gbt-37964-controlled-visits.csv/receipt.json", forged);
     let args = [

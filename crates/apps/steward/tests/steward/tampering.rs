@@ -39,6 +39,17 @@ fn forge(home: &Home, from: &str, to: &str) {
 }
 
 #[test]
+fn an_edited_missing_or_added_file_of_the_dictionary_is_named() {
+    let home = released();
+    home.write("out/data-dictionary.json", "{}");
+    edit(&home, "out/data-dictionary.md", |lines| drop(lines.pop()));
+    refused(&home, &["data-dictionary.md was changed", "data-dictionary.json is not in the"]);
+
+    std::fs::remove_file(home.path("out/data-dictionary.md")).unwrap();
+    refused(&home, &["data-dictionary.md is missing"]);
+}
+
+#[test]
 fn a_dropped_row_is_named_with_its_place() {
     let home = released();
     edit(&home, "out/visits.csv", |lines| drop(lines.remove(40)));
@@ -99,14 +110,14 @@ fn a_removed_byte_order_mark_is_noticed() {
 #[test]
 fn a_swapped_plan_is_named() {
     let home = released();
-    forge(&home, "\"epsilon\": 1.0", "\"epsilon\": 8.0");
+    forge(&home, "\"epsilon\":1.0", "\"epsilon\":8.0");
     refused(&home, &["the plan does not match its digest"]);
 }
 
 #[test]
 fn a_rewritten_receipt_is_found_by_the_key_holder() {
     let home = released();
-    forge(&home, "\"dropped\": 0", "\"dropped\": 1");
+    forge(&home, "\"dropped\":0", "\"dropped\":1");
     let args = ["verify", "out/receipt.json", "--key", "k.key", "--raw", RAW[0], RAW[1]];
     refused_by(
         &home,
@@ -169,7 +180,7 @@ fn a_receipt_that_leads_out_of_its_release_is_not_followed() {
         home.write("outside.csv", format!("a\n{outside}\n"));
         let target =
             if target.is_empty() { home.path("outside.csv").display().to_string() } else { target };
-        forge(&home, "\"path\": \"visits.csv\"", &format!("\"path\": \"{target}\""));
+        forge(&home, "\"path\":\"visits.csv\"", &format!("\"path\":\"{target}\""));
         refused(&home, &["the path leads out of the release; the file is not read"]);
         assert!(!home.run(&["verify", "out/receipt.json"]).all().contains(outside), "{name}");
     }

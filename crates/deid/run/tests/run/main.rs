@@ -31,6 +31,7 @@ mod one_population;
 mod order;
 mod own_plan;
 mod pinned;
+mod receipt_size;
 mod renamed_headers;
 mod risk;
 mod scratch;
