@@ -60,7 +60,7 @@ pub fn node(suite: Suite, left: &Hash, right: &Hash) -> Hash {
 }
 
 /// The hash of the node above each pair.
-fn above(suite: Suite, below: &[[Hash; 2]]) -> Vec<Hash> {
+pub fn above(suite: Suite, below: &[[Hash; 2]]) -> Vec<Hash> {
     let function = match suite {
         Suite::International => Function::Sha256,
         Suite::National => Function::Sm3,

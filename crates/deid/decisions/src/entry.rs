@@ -6,15 +6,16 @@
 //!  entries  for each file: its path, its records, its end; at last the run's
 //! ```
 //!
-//! Each entry but a path is a leaf of a Merkle tree, so an auditor can be shown single ones. Most
-//! entries could be guessed, so each leaf has a secret salt.
+//! Each entry but a path is a leaf of a [Merkle tree](crate::tree), so an auditor can be shown
+//! single ones. Most entries could be guessed, so each leaf has a secret salt.
+
+use std::io::{self, Write};
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20::ChaCha20Rng;
 use medveil_deid_core::merkle::Hash;
-use medveil_deid_core::study::{Prf, Study, Suite};
+use medveil_deid_core::study::Study;
 use rand_core::{Rng as _, SeedableRng as _};
-use sha2::{Digest, Sha256};
 
 use crate::decision::{FileDecisions, RecordDecisions, RunDecisions};
 
@@ -23,7 +24,7 @@ pub const FILE_NAME: &str = "decisions.sealed";
 
 pub(crate) const MARK: &[u8] = b"medveil-decisions-v1\n";
 
-pub(crate) const SALT_LENGTH: usize = 16;
+pub(crate) type Salt = [u8; 16];
 
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) enum Entry {
@@ -49,13 +50,24 @@ pub(crate) struct Salts(ChaCha20Rng);
 /// Encrypts or decrypts what follows the root.
 pub(crate) struct Keystream(ChaCha20Rng);
 
+impl EntryRef<'_> {
+    /// Writes its frame, and leaves its own bytes in `bytes`.
+    pub(crate) fn write(&self, bytes: &mut Vec<u8>, out: &mut impl Write) -> io::Result<()> {
+        bytes.clear();
+        borsh::to_writer(&mut *bytes, self)?;
+        let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
+        out.write_all(&length.to_le_bytes())?;
+        out.write_all(bytes)
+    }
+}
+
 impl Salts {
     pub(crate) fn new(study: &Study) -> Salts {
         Salts(ChaCha20Rng::from_seed(study.private_prf().tag(&[b"decisions/salts"])))
     }
 
-    pub(crate) fn next(&mut self) -> [u8; SALT_LENGTH] {
-        let mut salt = [0; SALT_LENGTH];
+    pub(crate) fn next(&mut self) -> Salt {
+        let mut salt = Salt::default();
         self.0.fill_bytes(&mut salt);
         salt
     }
@@ -78,48 +90,8 @@ impl Keystream {
     }
 }
 
-/// The key of the leaves about one file. It binds them to its path.
-pub(crate) fn leaf_key(suite: Suite, path: &str) -> Prf {
-    let key = Sha256::new_with_prefix(b"medveil/decisions/v1").chain_update(path).finalize();
-    Prf::new(suite, &key.into())
-}
-
 /// The size to which frames are padded. It tells their size only to within a quarter.
 pub(crate) fn padded_size(size: u64) -> u64 {
     let step = (size.next_power_of_two() / 8).max(Keystream::PIECE as u64);
     (size + 1).next_multiple_of(step)
-}
-
-/// Turns salted entries into leaves, many at a time because that is several times faster.
-pub(crate) struct LeafBatch {
-    key: Prf,
-    bytes: Vec<u8>,
-    ends: Vec<usize>,
-}
-
-impl LeafBatch {
-    /// A batch is worth hashing at this number of entries.
-    pub(crate) const FULL: usize = 256;
-
-    pub(crate) fn new(suite: Suite, path: &str) -> LeafBatch {
-        LeafBatch { key: leaf_key(suite, path), bytes: Vec::new(), ends: Vec::new() }
-    }
-
-    pub(crate) fn push(&mut self, salt: [u8; SALT_LENGTH], entry: &[u8]) {
-        self.bytes.extend_from_slice(&salt);
-        self.bytes.extend_from_slice(entry);
-        self.ends.push(self.bytes.len());
-    }
-
-    pub(crate) fn is_full(&self) -> bool {
-        self.ends.len() >= LeafBatch::FULL
-    }
-
-    pub(crate) fn take(&mut self) -> Vec<Hash> {
-        use medveil_deid_core::merkle::{leaves, records};
-        let leaves = leaves(&self.key, records(&self.bytes, &self.ends));
-        self.bytes.clear();
-        self.ends.clear();
-        leaves
-    }
 }

@@ -22,13 +22,16 @@
 //! | [`fields`] | the records of FHIR, HL7 v2, DICOM and notes in one form |
 //! | `comparison`, `visitor` | what became of each field; the counts and decisions that follow |
 //! | `entry`, `recorder`, `stored` | the file: its entries, writing it, reading it |
+//! | `tree`, `opening` | the root over the entries; showing some of them to an auditor |
 
 mod comparison;
 mod decision;
 mod entry;
 pub mod fields;
+mod opening;
 mod recorder;
 mod stored;
+mod tree;
 mod visitor;
 
 pub use self::comparison::Comparison;
@@ -37,6 +40,7 @@ pub use self::decision::{
     VariableBands, Withheld,
 };
 pub use self::entry::FILE_NAME;
+pub use self::opening::{Disclosed, Opening};
 pub use self::recorder::{Recorded, Recorder};
 pub use self::stored::{Decisions, DecisionsError, RecordCursor};
 pub use self::visitor::{FileAccount, RuleCounts, Visited, Visitor};

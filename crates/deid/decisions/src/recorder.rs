@@ -3,15 +3,17 @@
 use std::io::{self, Read as _, Write};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use medveil_deid_core::merkle::{Builder, Hash};
-use medveil_deid_core::study::{Study, Suite};
+use medveil_deid_core::merkle::Hash;
+use medveil_deid_core::study::Study;
 use medveil_scratch::{SpillStore, Spool, Spooled};
 
 use crate::decision::{Decision, FileDecisions, RecordDecisions, RunDecisions};
-use crate::entry::{EntryRef, Keystream, LeafBatch, MARK, Salts, padded_size};
+use crate::entry::{EntryRef, Keystream, MARK, padded_size};
+use crate::tree::EntryTree;
 use crate::visitor::VisitRules;
 
-/// Takes the decisions about one file after the other, each in the order of its records.
+/// Takes the decisions about one file after the other, each in the order of its records. A
+/// record has at most one entry.
 pub struct Recorder {
     state: Mutex<State>,
     rules: VisitRules,
@@ -24,14 +26,11 @@ pub struct Recorded {
 }
 
 struct State {
-    suite: Suite,
     /// It remembers a failure to write, and reports it at its end.
     frames: Spool,
     /// The file that the last entry was about, unless it has ended.
     path: Option<String>,
-    salts: Salts,
-    batch: LeafBatch,
-    tree: Builder,
+    tree: EntryTree,
     has_copies: bool,
     entry: Vec<u8>,
 }
@@ -39,14 +38,10 @@ struct State {
 impl Recorder {
     /// The decisions wait in `store`.
     pub fn new(study: &Study, store: SpillStore) -> Recorder {
-        let suite = study.suite();
         let state = State {
-            suite,
             frames: Spool::new(store),
             path: None,
-            salts: Salts::new(study),
-            batch: LeafBatch::new(suite, ""),
-            tree: Builder::new(suite),
+            tree: EntryTree::new(study),
             has_copies: false,
             entry: Vec::new(),
         };
@@ -66,17 +61,19 @@ impl Recorder {
         for record in records {
             let is_copy = |decision: &Decision| matches!(decision, Decision::Copied { .. });
             state.has_copies |= record.decisions.iter().any(is_copy);
-            state.write(path, &EntryRef::Record(record));
+            state.begin(path);
+            state.write(&EntryRef::Record(record));
+            state.tree.add_record(record.record, &state.entry);
         }
     }
 
     /// Ends a file. One without any decision takes no room.
     pub fn end_file(&self, path: &str, decisions: &FileDecisions) {
         let state = &mut *self.lock();
-        if state.path.is_some() || *decisions != FileDecisions::default() {
-            state.write(path, &EntryRef::File(decisions));
+        if state.path.as_deref() == Some(path) || *decisions != FileDecisions::default() {
+            state.begin(path);
+            state.end(&EntryRef::File(decisions));
         }
-        state.path = None;
     }
 
     /// # Errors
@@ -84,9 +81,10 @@ impl Recorder {
     pub fn finish(self, mut run: RunDecisions) -> io::Result<Recorded> {
         let mut state = self.state.into_inner().unwrap_or_else(PoisonError::into_inner);
         run.has_copies = state.has_copies;
-        state.write("", &EntryRef::Run(&run));
-        state.hash_batch();
-        Ok(Recorded { root: state.tree.root(), frames: state.frames.finish()? })
+        state.begin("");
+        state.end(&EntryRef::Run(&run));
+        let root = state.tree.finish([]).0.expect("the tree has the run's entry");
+        Ok(Recorded { root, frames: state.frames.finish()? })
     }
 
     pub(crate) fn visit_rules(&self) -> VisitRules {
@@ -117,29 +115,25 @@ impl Recorded {
 }
 
 impl State {
-    fn write(&mut self, path: &str, entry: &EntryRef<'_>) {
-        if self.path.as_deref() != Some(path) {
-            self.hash_batch();
-            self.batch = LeafBatch::new(self.suite, path);
-            self.path = Some(path.to_owned());
-            self.write_frame(&EntryRef::Path(path));
+    /// Begins a file, unless the last entry was about it.
+    fn begin(&mut self, path: &str) {
+        match self.path.as_deref() {
+            Some(present) if present == path => return,
+            Some(_) => self.end(&EntryRef::File(&FileDecisions::default())),
+            None => {}
         }
-        self.write_frame(entry);
-        self.batch.push(self.salts.next(), &self.entry);
-        if self.batch.is_full() {
-            self.hash_batch();
-        }
+        self.path = Some(path.to_owned());
+        self.write(&EntryRef::Path(path));
+        self.tree.begin(path, []);
     }
 
-    fn write_frame(&mut self, entry: &EntryRef<'_>) {
-        self.entry.clear();
-        borsh::to_writer(&mut self.entry, entry).expect("writing into memory does not fail");
-        let length = u32::try_from(self.entry.len()).expect("a record is far smaller than 4 GiB");
-        _ = self.frames.write_all(&length.to_le_bytes());
-        _ = self.frames.write_all(&self.entry);
+    fn end(&mut self, entry: &EntryRef<'_>) {
+        self.write(entry);
+        self.tree.end(&self.entry);
+        self.path = None;
     }
 
-    fn hash_batch(&mut self) {
-        self.tree.extend(&self.batch.take());
+    fn write(&mut self, entry: &EntryRef<'_>) {
+        _ = entry.write(&mut self.entry, &mut self.frames);
     }
 }

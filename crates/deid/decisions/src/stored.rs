@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Read, Seek as _, SeekFrom, Write as _};
 
-use medveil_deid_core::merkle::{Builder, Hash};
+use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::study::Study;
 use medveil_errors::Coded;
 use medveil_scratch::{Content, SpillStore, Spool, Spooled};
 
 use crate::decision::{FileDecisions, RecordDecisions, RunDecisions};
-use crate::entry::{Entry, Keystream, LeafBatch, MARK, Salts, padded_size};
+use crate::entry::{Entry, EntryRef, Keystream, MARK, padded_size};
+use crate::tree::{EntryTree, RECORD_HEIGHT};
 
 /// Decisions that a root has vouched for. Those about records are read when they are needed.
 pub struct Decisions {
@@ -30,7 +31,6 @@ pub enum DecisionsError {
 }
 
 /// The entries about one file.
-#[derive(Default)]
 struct Section {
     /// The offset of its first frame after the path.
     start: u64,
@@ -44,11 +44,11 @@ pub struct RecordCursor {
     next: Option<RecordDecisions>,
 }
 
-struct Frames {
+pub(crate) struct Frames {
     input: BufReader<Content>,
     offset: u64,
     /// The bytes of the entry that was read last.
-    entry: Vec<u8>,
+    pub(crate) entry: Vec<u8>,
 }
 
 /// The bytes of decisions that stay in memory while they are checked.
@@ -57,44 +57,77 @@ const IN_MEMORY: usize = 4 << 20;
 impl Decisions {
     /// Decrypts a file of decisions, which must have this `root`.
     pub fn open(file: impl Read, study: &Study, root: &Hash) -> Result<Decisions, DecisionsError> {
+        let mut tree = EntryTree::new(study);
         let frames = decrypt(file, study, root)?;
-        let mut reader = Frames::at(&frames, 0)?;
-        let mut decisions =
-            Decisions { frames, run: RunDecisions::default(), files: BTreeMap::new() };
-
-        let (suite, mut salts) = (study.suite(), Salts::new(study));
-        let (mut tree, mut batch) = (Builder::new(suite), LeafBatch::new(suite, ""));
-        let mut path = String::new();
-        while let Some(entry) = reader.next()? {
-            if batch.is_full() || matches!(entry, Entry::Path(_)) {
-                tree.extend(&batch.take());
-            }
-            match entry {
-                Entry::Path(next) => {
-                    path = next;
-                    batch = LeafBatch::new(suite, &path);
-                    let section = Section { start: reader.offset, ..Section::default() };
-                    // A second section could hide the first from a checker, but not an auditor.
-                    if decisions.files.insert(path.clone(), section).is_some() {
-                        return Err(DecisionsError::Altered);
-                    }
-                    continue;
-                }
-                Entry::Record(_) => {}
-                Entry::File(file) => {
-                    decisions.files.entry(path.clone()).or_default().decisions = file
-                }
-                Entry::Run(run) => decisions.run = run,
-            }
-            batch.push(salts.next(), &reader.entry);
-        }
-        tree.extend(&batch.take());
+        let (decisions, reader) = Decisions::index(frames, |entry, bytes| match entry {
+            Entry::Path(path) => tree.begin(path, []),
+            Entry::Record(record) => _ = tree.add_record(record.record, bytes),
+            Entry::File(_) | Entry::Run(_) => _ = tree.end(bytes),
+        })?;
 
         let is_whole = decisions.frames.size()? == padded_size(reader.offset);
-        if tree.root() != *root || !is_whole || !reader.ends_in_zeros()? {
+        if tree.finish([]).0 != Some(*root) || !is_whole || !reader.ends_in_zeros()? {
             return Err(DecisionsError::Altered);
         }
         Ok(decisions)
+    }
+
+    /// Decisions of entries that the caller has proven.
+    pub(crate) fn of_entries(entries: &[EntryRef<'_>]) -> Result<Decisions, DecisionsError> {
+        let mut frames = Spool::new(SpillStore::temporary(IN_MEMORY));
+        let mut bytes = Vec::new();
+        for entry in entries {
+            entry.write(&mut bytes, &mut frames)?;
+        }
+        Ok(Decisions::index(frames.finish()?, |_, _| ())?.0)
+    }
+
+    /// Finds the sections, and passes each entry with its bytes to `each`. Returns the reader at
+    /// their end. It refuses any other order than a recorder's, since an entry that is not at its
+    /// place in the tree could excuse something to a checker and not to an auditor.
+    fn index(
+        frames: Spooled,
+        mut each: impl FnMut(&Entry, &[u8]),
+    ) -> Result<(Decisions, Frames), DecisionsError> {
+        let mut reader = Frames::at(&frames, 0)?;
+        let mut files = BTreeMap::new();
+        // The file that has begun and not ended, with the offset of its records.
+        let mut begun: Option<(String, u64)> = None;
+        let mut next_record = 0;
+        while let Some(entry) = reader.next()? {
+            let is_in_order = match (&entry, &begun) {
+                (Entry::Path(path), None) => !files.contains_key(path),
+                (Entry::Path(_), Some(_)) | (_, None) => false,
+                (Entry::Record(record), Some((path, _))) => {
+                    !path.is_empty() && (next_record..1 << RECORD_HEIGHT).contains(&record.record)
+                }
+                (Entry::File(_), Some((path, _))) => !path.is_empty(),
+                (Entry::Run(_), Some((path, _))) => path.is_empty(),
+            };
+            if !is_in_order {
+                break;
+            }
+
+            each(&entry, &reader.entry);
+            match entry {
+                Entry::Path(path) => {
+                    begun = Some((path, reader.offset));
+                    next_record = 0;
+                }
+                Entry::Record(record) => next_record = record.record + 1,
+                Entry::File(decisions) => {
+                    let ended = begun.take();
+                    files.extend(ended.map(|(path, start)| (path, Section { start, decisions })));
+                }
+                Entry::Run(run) => return Ok((Decisions { frames, run, files }, reader)),
+            }
+        }
+        Err(DecisionsError::Altered)
+    }
+
+    /// All entries, from the first.
+    pub(crate) fn frames(&self) -> io::Result<Frames> {
+        Frames::at(&self.frames, 0)
     }
 
     pub fn run(&self) -> &RunDecisions {
@@ -142,7 +175,7 @@ impl Frames {
     }
 
     /// The next entry; `None` where the padding begins.
-    fn next(&mut self) -> Result<Option<Entry>, DecisionsError> {
+    pub(crate) fn next(&mut self) -> Result<Option<Entry>, DecisionsError> {
         let mut length = Vec::with_capacity(4);
         (&mut self.input).take(4).read_to_end(&mut length)?;
         if length.iter().all(|byte| *byte == 0) {

@@ -38,7 +38,8 @@ impl<'a> FileTerms<'a> {
         }
         let first = source.format.facts().first_record;
         let selected = request.study.extract().and_then(|all| all.selected().get(&source.name));
-        keys.noise = match selected {
+        // The noise of an image follows from its bytes alone, and not from its number.
+        keys.noise = match selected.filter(|_| !source.format.is_folder()) {
             Some(records) => keys.noise.of_selected(first, records.clone()),
             None => keys.noise.at(first, settled.positions.clone()),
         };

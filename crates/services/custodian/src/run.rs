@@ -255,8 +255,8 @@ fn write_input(
         if !records.layout.format().is_folder() {
             // The run takes the positions from the set. One of them still marks the file as a part.
             listed.truncate(1);
-            input.facts.selected.insert(records.name.clone(), Arc::clone(&given));
         }
+        input.facts.selected.insert(records.name.clone(), Arc::clone(&given));
         let file = Settled {
             format: Some(records.layout.format()),
             hints: records.layout.hints(),
