@@ -29,6 +29,8 @@ pub enum Decision {
     Copied { place: String, number: String },
     /// The patient's source was corrected after a delivery, whose labels must stay.
     EarlierLabels,
+    /// The resource that a search for an identifier finds in the other records.
+    Target { resource_type: String, identifier: String, id: String, loses_identifier: bool },
 }
 
 /// The reason why a record is not released.

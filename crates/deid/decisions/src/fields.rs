@@ -39,6 +39,15 @@ pub trait FieldReader: Send {
     /// The action for a field whose duty is [`Duty::Clean`].
     fn cleaner(&self, field: &Field) -> Option<&dyn Transform>;
 
+    /// What that action reads, if it is not just the field's value and patient.
+    fn cleaner_input(&mut self, field: SourceField<'_>) -> CleanerInput {
+        CleanerInput {
+            text: field.value.to_owned(),
+            subject: field.patient.map(str::to_owned),
+            exemption: Exemption::None,
+        }
+    }
+
     /// The reason for which the plan requires that a source record is withheld, apart from its
     /// patient.
     fn must_withhold(&mut self, source: &[u8], record: &Record<'_>) -> Option<Withheld>;
@@ -75,6 +84,23 @@ pub struct SourceField<'a> {
     pub record: &'a Record<'a>,
     /// Those about its record; `None` for a release that has recorded none.
     pub decisions: Option<&'a [Decision]>,
+}
+
+/// The cell that a format hands to `clean-text`.
+pub struct CleanerInput {
+    pub text: String,
+    pub subject: Option<String>,
+    pub exemption: Exemption,
+}
+
+/// The reason why a text may be released unchanged, although spans were recorded for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exemption {
+    None,
+    /// It names a concept, in which weak guesses are undone. It must still have no identifier.
+    Concept,
+    /// It repeats a published catalogue, whose eponyms may be the patient's name too.
+    Catalogue,
 }
 
 /// The result of an action.
@@ -209,6 +235,11 @@ impl Fields {
         } else {
             self.nodes[group].end = self.nodes.len();
         }
+    }
+
+    /// Takes back the fields from this index on. No open group may be among them.
+    pub fn truncate(&mut self, length: usize) {
+        self.nodes.truncate(length);
     }
 
     /// Adds the canonical id of a patient, and returns its number.
