@@ -43,6 +43,9 @@ pub enum Pass {
     Stamps = 1,
     /// The identifiers of the record and of the run that are still there.
     Residue = 2,
+    /// The removal of [markup](PlainText::loses_markup), which comes first. Its entry has no spans,
+    /// and binds the plain text, since a later version may read another.
+    Markup = 3,
 }
 
 /// What a plan allows `clean-text` to write. No method uses a detector or a model.
@@ -68,7 +71,6 @@ pub trait SpanRules {
 pub struct PlainText<'a> {
     text: Cow<'a, str>,
     is_base64: bool,
-    /// Whether the value's markup is dropped even if its text has no identifier.
     loses_markup: bool,
 }
 
@@ -95,6 +97,11 @@ impl<'a> PlainText<'a> {
 
     pub fn text(&self) -> &str {
         &self.text
+    }
+
+    /// Whether the value's markup is dropped even if its text has no identifier.
+    pub fn loses_markup(&self) -> bool {
+        self.loses_markup
     }
 
     /// The value to release, given the text after all passes if any has replaced something. `None`

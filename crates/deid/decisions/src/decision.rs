@@ -31,6 +31,9 @@ pub enum Decision {
     EarlierLabels,
     /// The resource that a search for an identifier finds in the other records.
     Target { resource_type: String, identifier: String, id: String, loses_identifier: bool },
+    /// The [fingerprint](crate::fields::Fields::fingerprint) of what was extracted from a document.
+    /// A version that extracts something else can neither prove nor contradict its values.
+    Extracted(u64),
 }
 
 /// The reason why a record is not released.

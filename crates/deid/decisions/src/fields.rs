@@ -13,6 +13,7 @@ use std::ops::Range;
 use medveil_deid_core::action::Transform;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::Record;
+use sha2::{Digest, Sha256};
 
 use crate::decision::{Decision, Withheld};
 
@@ -46,6 +47,17 @@ pub trait FieldReader: Send {
             subject: field.patient.map(str::to_owned),
             exemption: Exemption::None,
         }
+    }
+
+    /// Whether a released value shows a cleaned text. A format may lay it out anew.
+    fn shows(&self, cleaned: &str, released: &str) -> bool {
+        cleaned == released
+    }
+
+    /// Whether heuristics have read the last source record, such as those for the text of a PDF. A
+    /// run then [binds](Decision::Extracted) what they have read.
+    fn is_extracted(&self) -> bool {
+        false
     }
 
     /// The reason for which the plan requires that a source record is withheld, apart from its
@@ -293,6 +305,20 @@ impl Fields {
     /// The indexes of all values.
     pub fn values(&self) -> impl Iterator<Item = usize> {
         (0..self.len()).filter(|at| !self.field(*at).is_group())
+    }
+
+    /// A digest of all values that have a kind, and of their kinds.
+    pub fn fingerprint(&self) -> u64 {
+        let mut hash = Sha256::new();
+        for at in self.values() {
+            let Some(kind) = self.field(at).kind else { continue };
+            for part in [kind.name(), self.value(at)] {
+                hash.update((part.len() as u32).to_le_bytes());
+                hash.update(part);
+            }
+        }
+        let digest = hash.finalize();
+        u64::from_le_bytes(std::array::from_fn(|at| digest[at]))
     }
 
     /// The canonical ids of the patients whom the record names.

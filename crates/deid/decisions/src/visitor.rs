@@ -113,6 +113,9 @@ impl Visitor<'_> {
             decisions.push(Decision::Emptied { place: place.to_owned(), reason });
         }
 
+        if self.reader.is_extracted() {
+            decisions.push(Decision::Extracted(fields.fingerprint()));
+        }
         decisions.extend(record.take_cleaned().into_iter().map(Decision::Cleaned));
         if let Some(is_corrected) = &self.rules.is_corrected
             && fields.patients().iter().any(|patient| is_corrected(patient))
@@ -125,10 +128,14 @@ impl Visitor<'_> {
 
     /// Visits a record that stays behind. A damaged one has no values to count.
     pub fn withheld(&mut self, record: &Record<'_>, source: &[u8], reason: Withheld) {
+        let mut decisions = vec![Decision::Withheld(reason)];
         if self.fields.read(&mut *self.reader, RecordPair { source, released: None }).is_ok() {
             self.visited.counts.count(&self.fields, self.comparison.compare(&self.fields));
+            if self.reader.is_extracted() {
+                decisions.push(Decision::Extracted(self.fields.source.fingerprint()));
+            }
         }
-        self.decide(record, vec![Decision::Withheld(reason)]);
+        self.decide(record, decisions);
     }
 
     /// Takes what was found since the last call.

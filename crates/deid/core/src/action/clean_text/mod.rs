@@ -526,6 +526,10 @@ impl Transform for TextCleaner {
     fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
         // A value that is not text is removed: nothing has checked its content.
         let Some(plain) = PlainText::read(cell.value.0) else { return Ok(Effect::Removed) };
+        if plain.loses_markup() {
+            let text = self.fingerprint(Pass::Markup, cell, plain.text());
+            cell.record.note_cleaned(CleanedText { text, spans: Vec::new() });
+        }
         let cleaned = self.clean(plain.text(), cell)?;
         let Some(released) = plain.encode(cleaned) else { return Ok(Effect::Kept) };
         out.push_str(&released);
