@@ -38,7 +38,7 @@ fn release(tables: impl IntoIterator<Item = String>) -> (Receipt, f64) {
         fs::write(inputs[0].join(format!("site-{number}.csv")), text).unwrap();
     }
     let (plan, cancelled) = (Plan::from_toml(PLAN).unwrap(), AtomicBool::new(false));
-    runs::release(&plan, "s", [1; 32], &inputs, &out, &runs::job(&cancelled));
+    runs::release_answered(&plan, &inputs, &out, &runs::job(&cancelled));
 
     let text = fs::read_to_string(out.join("receipt.json")).unwrap();
     let receipt = Receipt::parse(&text).unwrap();
