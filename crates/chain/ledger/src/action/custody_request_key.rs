@@ -11,7 +11,8 @@ use crate::refusal::fact;
 use crate::role::{Authority, Capacity, KeyUse, Role};
 use crate::state::Record;
 use crate::state::custody::{
-    Custody, CustodyRefusal, KEY_REQUEST_MS, KeyRequest, OneTimeKeys, check_keys,
+    Custody, CustodyRefusal, KEY_REQUEST_MS, KeyRequest, OneTimeKeys, Retirement, check_keys,
+    may_request_key,
 };
 use crate::state::destruction::Destruction;
 use crate::state::key::Key;
@@ -21,8 +22,8 @@ use crate::transaction::Body;
 /// organisations use `access.request`.
 ///
 /// # Rules
-/// > CUS-2: the owner asks for the latest version, with a one-time key for each of 1 to 128
-/// > members; partials are given for an hour.
+/// > CUS-2: the owner asks for the latest version, or from rules 6 on for any that is not retired,
+/// > with a one-time key for each of 1 to 128 members; partials are given for an hour.
 /// >
 /// > CUS-3: what is to be destroyed is not opened.
 ///
@@ -69,7 +70,8 @@ impl Execute for CustodyRequestKey {
                 CustodyRefusal::NotYours { object: self.object, organisation: owner }.into()
             );
         }
-        if self.version != custody.version {
+        let retirement = call.state.latest::<Retirement>(&self.object)?.map(|found| found.value);
+        if !may_request_key(self.version, custody.version, retirement, call.parameters.rules) {
             return Err(
                 CustodyRefusal::Version { expected: custody.version, got: self.version }.into()
             );
@@ -101,7 +103,7 @@ impl Execute for CustodyRequestKey {
     }
 
     fn reads(&self, _: &Body, keys: &mut Vec<Key>) {
-        keys.push(Custody::head_key(&self.object));
+        keys.extend([Custody::head_key(&self.object), Retirement::head_key(&self.object)]);
         keys.push(Destruction::head_key(&ObjectRef::custody(self.object)));
     }
 }

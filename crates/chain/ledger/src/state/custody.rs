@@ -61,6 +61,17 @@ impl Retirement {
     }
 }
 
+/// CUS-2: whether the owner may request the key of a version, under an edition of the rules.
+pub fn may_request_key(
+    version: u64,
+    latest: u64,
+    retirement: Option<Retirement>,
+    rules: u64,
+) -> bool {
+    let destroyed = retirement.map_or(0, |retirement| retirement.destroys_up_to(latest));
+    version == latest || rules >= RESTORE_RULES && (destroyed + 1..latest).contains(&version)
+}
+
 impl Record for Retirement {
     const DOMAIN: Domain = Domain::Retirement;
     type Id = CustodyId;
@@ -136,6 +147,9 @@ pub fn message_id(session: u64, round: u8, organisation: OrganisationId) -> Dige
     Digest::of("medveil/committee/1", &[&session.to_be_bytes(), &[round], organisation.padded()])
 }
 
+/// The edition from which an owner can fetch every version that members keep. A restore needs the
+/// posted one, which a later attempt may have followed.
+pub const RESTORE_RULES: u64 = 6;
 /// The most rounds of a session.
 pub const MAX_ROUNDS: u8 = 8;
 /// The most messages of an organisation in a round.

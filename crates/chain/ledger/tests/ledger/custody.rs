@@ -82,6 +82,25 @@ fn an_object_is_its_owner_s_and_its_key_is_asked_for_by_it() {
 }
 
 #[test]
+fn from_rules_6_the_owner_fetches_every_version_that_is_not_retired() {
+    let mut chain = Chain::new();
+    for version in 1..=3 {
+        chain.apply_action(&key(1), register(version));
+    }
+    let object = object(&chain);
+    let ask = |version| CustodyRequestKey { object, version, keys: one_time_keys() };
+    assert_eq!(chain.refused(&key(1), ask(2)).name, "custody.version");
+
+    chain.adopt_newest_rules();
+    chain.apply_action(&key(1), CustodyRetire { object, version: 1 });
+    chain.apply_action(&key(1), ask(2));
+    assert_eq!(chain.refused(&key(2), ask(2)).name, "custody.not_yours");
+    for version in [0, 1, 4] {
+        assert_eq!(chain.refused(&key(1), ask(version)).name, "custody.version");
+    }
+}
+
+#[test]
 fn what_is_to_be_destroyed_is_not_opened() {
     let mut chain = Chain::new();
     chain.apply_action(&key(1), register(1));
