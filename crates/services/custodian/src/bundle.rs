@@ -2,16 +2,32 @@
 //!
 //! The format is POSIX ustar without any varying parts: names in order, mode 0640, time 0, owner 0.
 //! So the same folder always gives the same bytes.
+//!
+//! ```text
+//!  file | file | ... | end of the archive | the owner's private part, sealed
+//! ```
+//!
+//! Every reader of archives stops at the end, so a recipient never stores the private part. It
+//! shares the release's manifest, repairs and destruction.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{BufReader, BufWriter, Read, Write};
+use std::io::{BufRead as _, BufReader, BufWriter, Read, Write};
 use std::path::{Component, Path, PathBuf};
 
 use medveil_errors::Message;
 use medveil_report::Warning;
 
 const BLOCK: usize = 512;
+
+/// The places of what a bundle holds.
+#[derive(Clone, Copy, Debug)]
+pub struct Contents<'a> {
+    /// The folder that recipients get.
+    pub folder: &'a Path,
+    /// The sealed file that only the owner can read.
+    pub private: Option<&'a Path>,
+}
 
 /// The reasons why a release cannot be packed or unpacked.
 #[derive(Debug, thiserror::Error)]
@@ -48,6 +64,15 @@ fn fault(path: &Path) -> impl FnOnce(std::io::Error) -> BundleError + use<> {
 /// # Errors
 /// [`BundleError`]. Then the file is missing, or unchanged if it existed before.
 pub fn pack(folder: &Path, file: &Path) -> Result<(), BundleError> {
+    pack_contents(Contents { folder, private: None }, file)
+}
+
+/// Like [`pack`], with the private part.
+///
+/// # Errors
+/// The same.
+pub fn pack_contents(contents: Contents<'_>, file: &Path) -> Result<(), BundleError> {
+    let Contents { folder, private } = contents;
     let mut files = Vec::new();
     list(folder, folder, &mut files)?;
     files.sort();
@@ -64,6 +89,10 @@ pub fn pack(folder: &Path, file: &Path) -> Result<(), BundleError> {
         out.write_all(&vec![0; padding(size)]).map_err(fault(&partial))?;
     }
     out.write_all(&[0; 2 * BLOCK]).map_err(fault(&partial))?;
+    if let Some(path) = private {
+        let copied = File::open(path).and_then(|mut from| std::io::copy(&mut from, &mut out));
+        copied.map_err(fault(path))?;
+    }
     let written =
         out.into_inner().map_err(|error| error.into_error()).and_then(|file| file.sync_all());
     written.map_err(fault(&partial))?;
@@ -133,6 +162,15 @@ fn header(name: &str, size: u64) -> Result<[u8; BLOCK], BundleError> {
 /// # Errors
 /// [`BundleError`].
 pub fn unpack(file: &Path, folder: &Path) -> Result<(), BundleError> {
+    unpack_contents(file, Contents { folder, private: None })
+}
+
+/// Like [`unpack`], with the private part. Its file is made only if the bundle has one.
+///
+/// # Errors
+/// The same.
+pub fn unpack_contents(file: &Path, contents: Contents<'_>) -> Result<(), BundleError> {
+    let Contents { folder, private } = contents;
     if folder.exists() {
         return Err(fault(folder)(std::io::ErrorKind::AlreadyExists.into()));
     }
@@ -141,7 +179,7 @@ pub fn unpack(file: &Path, folder: &Path) -> Result<(), BundleError> {
         fs::remove_dir_all(&partial).map_err(fault(&partial))?;
     }
     fs::create_dir_all(&partial).map_err(fault(&partial))?;
-    let unpacked = unpack_into(file, &partial);
+    let unpacked = unpack_into(file, Contents { folder: &partial, private });
     if unpacked.is_err() {
         let _ = fs::remove_dir_all(&partial);
     }
@@ -149,16 +187,25 @@ pub fn unpack(file: &Path, folder: &Path) -> Result<(), BundleError> {
     fs::rename(&partial, folder).map_err(fault(folder))
 }
 
-fn unpack_into(file: &Path, folder: &Path) -> Result<(), BundleError> {
-    let from = BufReader::new(File::open(file).map_err(fault(file))?);
-    entries(from, |name, _, content| {
-        let path = folder.join(name);
+fn unpack_into(file: &Path, contents: Contents<'_>) -> Result<(), BundleError> {
+    let mut from = BufReader::new(File::open(file).map_err(fault(file))?);
+    entries(&mut from, |name, _, content| {
+        let path = contents.folder.join(name);
         if let Some(parent) = path.parent() {
             fs::create_dir_all(parent).map_err(fault(parent))?;
         }
         let mut out = File::create_new(&path).map_err(fault(&path))?;
         std::io::copy(content, &mut out).map(drop).map_err(fault(&path))
-    })
+    })?;
+    let Some(path) = contents.private else { return Ok(()) };
+
+    // The end of an archive has two blocks, of which the first has been read.
+    from.read_exact(&mut [0; BLOCK]).map_err(fault(file))?;
+    if from.fill_buf().map_err(fault(file))?.is_empty() {
+        return Ok(());
+    }
+    let copied = File::create(path).and_then(|mut out| std::io::copy(&mut from, &mut out));
+    copied.map(drop).map_err(fault(path))
 }
 
 /// Passes the name, size and content of each file to `take`, which must read the content to its
@@ -316,6 +363,29 @@ mod tests {
             let names = String::from_utf8(listed.stdout).unwrap();
             assert!(listed.status.success() && names.lines().count() == 4, "{names}");
         }
+    }
+
+    #[test]
+    fn the_private_part_reaches_only_who_asks_for_it() {
+        let home = tempfile::tempdir().unwrap();
+        let [folder, private, file, received, restored, part] =
+            ["release", "private", "bundle", "received", "restored", "part"]
+                .map(|name| home.path().join(name));
+        fs::create_dir(&folder).unwrap();
+        fs::write(folder.join("a.csv"), "a").unwrap();
+        let sealed = [vec![0; 700], vec![9; 700]].concat();
+        fs::write(&private, &sealed).unwrap();
+
+        pack(&folder, &file).unwrap();
+        unpack_contents(&file, Contents { folder: &restored, private: Some(&part) }).unwrap();
+        assert!(!part.exists());
+        fs::remove_dir_all(&restored).unwrap();
+
+        pack_contents(Contents { folder: &folder, private: Some(&private) }, &file).unwrap();
+        unpack(&file, &received).unwrap();
+        assert_eq!(fs::read_dir(&received).unwrap().count(), 1);
+        unpack_contents(&file, Contents { folder: &restored, private: Some(&part) }).unwrap();
+        assert_eq!(fs::read(&part).unwrap(), sealed);
     }
 
     #[test]

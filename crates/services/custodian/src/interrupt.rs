@@ -26,6 +26,8 @@ pub enum Point {
     Ended,
     /// The copy of an old version of a source is no longer noted, but still on disk.
     Pruned,
+    /// A part of a release has come back from custody.
+    Restored,
     /// An action is about to be submitted.
     BeforeAct,
     /// The action is final, but not noted yet.

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::cell::identity;
 use medveil_ledger::{DatasetId, OrganisationId, ReleaseId};
 use rusqlite::{Connection, params};
@@ -26,6 +27,7 @@ pub(crate) const TABLE: &str = "
 pub(crate) type Span = (usize, usize);
 
 /// The patients of several versions of one release.
+#[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Cohorts {
     pub(crate) release: ReleaseId,
     versions: usize,
@@ -61,6 +63,17 @@ impl Cohorts {
     /// The patients of any of the versions.
     pub(crate) fn patients(&self) -> impl Iterator<Item = &String> {
         self.spans.keys()
+    }
+
+    /// The patients of the version at a position.
+    pub(crate) fn patients_at(&self, position: usize) -> BTreeSet<String> {
+        let mut patients = BTreeSet::new();
+        for (patient, spans) in &self.spans {
+            if spans.iter().any(|(start, end)| (*start..*end).contains(&position)) {
+                patients.insert(patient.clone());
+            }
+        }
+        patients
     }
 
     /// The versions that have a patient. Patients of the same versions have equal spans.

@@ -1,7 +1,7 @@
-//! Stores the [private part](Private) of each version of a release.
+//! Stores the [private notes](Private) of each version of a release.
 //!
-//! It has names and patient numbers, so it is sealed like the copies of its dataset. Beside it lie
-//! the version's decisions, which the run has sealed itself.
+//! They have names and patient numbers, so they are sealed like the dataset's copies. Beside them
+//! lie the version's decisions, which the run has sealed itself.
 
 use std::fs;
 use std::io;
@@ -53,10 +53,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         (id, version): (ReleaseId, u64),
         private: &Private,
     ) -> Result<(), JobError> {
-        let storage = self.storage(self.dataset(dataset)?.0)?;
         let path = self.private_path(id, version);
         let text = serde_json::to_vec(private).map_err(io::Error::from);
-        Ok(text.and_then(|text| replace(&path, &storage, &text)).map_err(file_fault(&path))?)
+        self.write_sealed(dataset, &path, &text.map_err(file_fault(&path))?)
+    }
+
+    /// Writes a file under the key of a dataset's copies, as a whole or not at all.
+    pub(crate) fn write_sealed(
+        &self,
+        dataset: DatasetId,
+        path: &Path,
+        bytes: &[u8],
+    ) -> Result<(), JobError> {
+        let storage = self.storage(self.dataset(dataset)?.0)?;
+        Ok(replace(path, &storage, bytes).map_err(file_fault(path))?)
     }
 
     pub(crate) fn read_private(&self, id: ReleaseId, version: u64) -> Result<Private, JobError> {
@@ -89,7 +99,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// An unposted release has only a job, and a rebuilt one may be only on the ledger.
+    /// An unposted release has only a job, and a restored one may be only on the ledger.
     fn dataset_of_release(&self, id: ReleaseId, jobs: &[Job]) -> Option<DatasetId> {
         let mut own = jobs.iter().filter(|job| (job.kind, job.id) == (JobKind::Release, id.0));
         if let Some(progress) = own.find_map(|job| Progress::of(job).ok()) {

@@ -7,8 +7,8 @@
 //! ```
 //!
 //! Each step is noted in the private database after it is done. Before a step that acts on the
-//! ledger, the custodian checks whether it has already happened. Applying a plan again gives the
-//! same bytes.
+//! ledger, the custodian checks whether it has already happened. What only the owner knows of a
+//! version goes into custody with it, so a [restore](crate::recovery) runs no plan.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -29,6 +29,7 @@ use medveil_ledger::{CustodyId, DatasetId, Digest, ObjectRef, Outcome, ReleaseId
 use medveil_table::LocalRecoding;
 
 use crate::amendments::Checked;
+use crate::bundle::Contents;
 use crate::case::{began_as_agreed, plan_for};
 use crate::classes::scope::Scope;
 use crate::custodian::Custodian;
@@ -42,8 +43,8 @@ use crate::ledger::{Ledger, latest};
 use crate::models::Models;
 use crate::plans;
 use crate::progress::{Cohort, LedgerRefusal, Progress};
+use crate::project::Delivery;
 use crate::project::continuation::mark_patient_index;
-
 use crate::project::removals::Removals;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
@@ -63,13 +64,11 @@ pub(crate) struct Target<'a> {
     pub(crate) selection: Option<&'a Selection>,
     /// A preview keeps no private notes, and asks no other member for linked pseudonyms.
     pub(crate) is_preview: bool,
-    /// The root on the ledger, if the version is rebuilt. Nothing is kept of another result.
-    pub(crate) posted_root: Option<Digest>,
 }
 
 /// A run of a plan, of which nothing is stored yet but its folder.
-pub(crate) struct Trial {
-    pub(crate) result: RunResult,
+struct Trial {
+    result: RunResult,
     keys: ReleaseKeys,
     removals: Removals,
     /// Whether it rests on the patient index.
@@ -80,12 +79,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Makes and posts a version of a release, as far as possible now.
     pub(crate) fn release(&mut self, job: &mut Job) -> Result<(), JobError> {
         let id = ReleaseId(job.id);
+        self.restart_without_decisions(job)?;
         loop {
             let mut progress = Progress::of(job)?;
             let posted = latest::<Release>(&self.ledger, &id)?;
             let delivered = posted.as_ref().map(|posted| posted.value.figures.dataset_version);
             if let Some(posted) = posted.filter(|posted| posted.version >= job.version) {
-                // After a restore, the posted version may be another attempt. It is then rebuilt.
+                // After a restore, the posted version may be another attempt. It is then fetched.
                 if progress.has_made(&posted.value.figures) {
                     self.store.set_posted(id, job.version)?;
                 }
@@ -119,7 +119,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let Some(mut figures) = progress.figures.clone() else {
                 let since = Instant::now();
                 remove(&self.release_folder(id, job.version))?;
-                let made = self.make((id, job.version), &progress, cohort, &grant, None);
+                remove(&self.private_part_path(id, job.version))?;
+                let made = self.make((id, job.version), &progress, cohort, &grant);
                 // The ledger has refused to evaluate patients for linkage.
                 if let Err(JobError::Reason(Reason::Held { name })) = &made {
                     let at = self.ledger.tip()?.height;
@@ -145,7 +146,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             };
             let Some(custody) = progress.custody else {
                 let since = Instant::now();
-                progress.custody = Some(self.put_in_custody(id, job.version, &grant)?);
+                let delivery = Delivery::of_job(job.version, &progress, &figures);
+                progress.custody = Some(self.put_in_custody(delivery, &grant)?);
                 self.save_progress(job, &progress, Point::Kept)?;
                 self.record_step("keep in custody", since);
                 continue;
@@ -207,6 +209,22 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
     }
 
+    /// Makes a version again that an earlier program has begun. It could answer no challenge.
+    fn restart_without_decisions(&self, job: &mut Job) -> Result<(), JobError> {
+        let (id, mut progress) = (ReleaseId(job.id), Progress::of(job)?);
+        if progress.figures.is_none()
+            || progress.handed_in
+            || self.decisions_path(id, job.version).exists()
+        {
+            return Ok(());
+        }
+        let posted = latest::<Release>(&self.ledger, &id)?;
+        if posted.is_none_or(|posted| posted.version < job.version) {
+            self.restart(job, &mut progress)?;
+        }
+        Ok(())
+    }
+
     /// Selects the patients again after a change of consents. If they are the same, the change was
     /// somebody else's, and the files in custody stay valid.
     fn select_again(
@@ -262,13 +280,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// Applies the plan. The output stays in the custodian's folder.
-    pub(crate) fn make(
+    fn make(
         &self,
         (id, version): (ReleaseId, u64),
         progress: &Progress,
         cohort: Cohort,
         grant: &Grant,
-        posted_root: Option<Digest>,
     ) -> Result<Figures, JobError> {
         let (members, folder) =
             (self.store.members(id, version)?, self.release_folder(id, version));
@@ -280,7 +297,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             folder,
             selection: selection.as_ref(),
             is_preview: false,
-            posted_root,
         };
         self.apply_plan(target, progress, cohort, grant)
     }
@@ -313,7 +329,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// Runs a plan on a version of the dataset, and writes the target's folder.
-    pub(crate) fn run_plan(
+    fn run_plan(
         &self,
         target: &Target<'_>,
         progress: &Progress,
@@ -390,14 +406,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         cohort: Cohort,
         grant: &Grant,
     ) -> Result<Figures, JobError> {
-        let Target { id, version, selection, is_preview, posted_root, .. } = target;
+        let Target { id, version, selection, is_preview, .. } = target;
         let plan =
             self.due_plan(grant, id, (progress.dataset, cohort.dataset_version), selection)?;
         let Trial { result: made, keys, removals, spans_numbers } =
             self.run_plan(&target, progress, cohort, (grant, &plan))?;
-        if posted_root.is_some_and(|root| root != made.root) {
-            return Err(not_the_posted_one().into());
-        }
         self.take_decisions(&target)?;
 
         let engine = if spans_numbers { mark_patient_index(engine()) } else { engine() };
@@ -483,21 +496,30 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// The files of a version of a release: its folder, the number of its version in custody, and
-    /// the private part and the decisions, which are not released.
-    pub(crate) fn leftovers(&self, id: ReleaseId, version: u64) -> [PathBuf; 4] {
-        let custody = self.releases(id).join(format!("{version}.custody"));
-        let private = self.private_path(id, version);
-        [self.release_folder(id, version), custody, private, self.decisions_path(id, version)]
+    /// those that are not released.
+    pub(crate) fn leftovers(&self, id: ReleaseId, version: u64) -> [PathBuf; 8] {
+        [
+            self.release_folder(id, version),
+            self.releases(id).join(format!("{version}.custody")),
+            self.private_path(id, version),
+            self.decisions_path(id, version),
+            self.private_part_path(id, version),
+            self.aliases_path(id, version),
+            self.former_labels_path(id, version),
+            self.schema_path(id, version),
+        ]
     }
 
-    /// Puts the folder of a version into custody, unless it is already there. It replaces a version
-    /// that was never posted.
-    fn put_in_custody(
-        &self,
-        id: ReleaseId,
-        version: u64,
-        grant: &Grant,
-    ) -> Result<CustodyId, JobError> {
+    /// Puts a version into custody with its private part, unless it is already there. It replaces a
+    /// version that was never posted.
+    fn put_in_custody(&self, delivery: Delivery, grant: &Grant) -> Result<CustodyId, JobError> {
+        let (id, version) = delivery.id();
+        // It stays until custody has it, since a large one is too costly for every attempt.
+        let private = self.private_part_path(id, version);
+        if !private.exists() {
+            self.write_private_part(delivery, grant)?;
+        }
+
         let label = custody_label(id);
         let object = CustodyId::derive(self.ledger.chain(), self.ledger.organisation(), label);
         let kept = latest::<Custody>(&self.ledger, &object)?.map_or(0, |kept| kept.version);
@@ -511,10 +533,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         fs::write(&partial, next.to_string()).map_err(file_fault(&partial))?;
         fs::rename(&partial, &path).map_err(file_fault(&path))?;
         let policy = Digest::of("medveil/release-policy/1", &[&grant.terms.encode()]);
-        Ok(self.vault.keep(&self.release_folder(id, version), label, next, policy)?)
+        let contents =
+            Contents { folder: &self.release_folder(id, version), private: Some(&private) };
+        self.vault.keep(contents, label, next, policy)?;
+        remove(&private)?;
+        Ok(object)
     }
-}
-
-pub(crate) fn not_the_posted_one() -> Reason {
-    Reason::PlanFailed { fault: "the result is not the posted one".into() }
 }

@@ -56,7 +56,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// The object and the version that hold a delivery. An attempt that was never posted has used
     /// up a version, so its number may be higher than the delivery's.
-    fn stored_as(
+    pub(crate) fn stored_as(
         &self,
         posted: &Versioned<Release>,
     ) -> Result<Option<(CustodyId, u64)>, LedgerError> {
@@ -77,7 +77,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         last: u64,
     ) -> Result<Option<Versioned<Release>>, CustodianError> {
         let Some(release) = self.undestroyed(id)? else { return Ok(None) };
-        // A delivery that a restore has lost is rebuilt with the help of the one before.
+        // While a restore lacks the last delivery, the one before is all that the owner has.
         if release.version != last
             || !self.datasets.contains_key(&release.value.dataset)
             || !self.release_folder(id, last).exists()

@@ -1,10 +1,9 @@
 //! The interface to encrypted distributed storage.
 
-use std::path::Path;
-
 use medveil_ledger::{CustodyId, Digest, OrganisationId, ReleaseId, RequestId, Slug};
 use medveil_protocol::document::Document;
 
+use crate::bundle::Contents;
 use crate::linkage::StudyWithdrawal;
 
 /// Custody fails now. A later attempt may succeed.
@@ -14,7 +13,7 @@ pub struct VaultError(pub String);
 
 /// The operations of custody that a custodian needs.
 pub trait Vault {
-    /// Puts a folder into custody as a version of an object of the custodian's organisation, and
+    /// Puts a release into custody as a version of an object of the custodian's organisation, and
     /// waits until that is final. `policy` becomes a part of the key's identity. A version that is
     /// already in custody is not changed.
     ///
@@ -22,11 +21,20 @@ pub trait Vault {
     /// [`VaultError`].
     fn keep(
         &self,
-        folder: &Path,
+        contents: Contents<'_>,
         label: Slug,
         version: u64,
         policy: Digest,
     ) -> Result<CustodyId, VaultError>;
+
+    /// Takes a version of the organisation's own object out of custody, into places that do not
+    /// exist yet. Returns `false` if the members give its key, but lack its shards.
+    ///
+    /// # Errors
+    /// [`VaultError`].
+    fn fetch(&self, object: CustodyId, _: u64, _: Contents<'_>) -> Result<bool, VaultError> {
+        Err(VaultError(format!("no route to the holders of `{object}`")))
+    }
 
     /// Destroys the shards and key shares of an object that this member holds. If they are already
     /// destroyed, nothing happens.
@@ -95,12 +103,16 @@ pub fn custody_label(release: ReleaseId) -> Slug {
 impl<V: Vault + ?Sized> Vault for std::sync::Arc<V> {
     fn keep(
         &self,
-        folder: &Path,
+        contents: Contents<'_>,
         label: Slug,
         version: u64,
         policy: Digest,
     ) -> Result<CustodyId, VaultError> {
-        (**self).keep(folder, label, version, policy)
+        (**self).keep(contents, label, version, policy)
+    }
+
+    fn fetch(&self, object: CustodyId, version: u64, to: Contents<'_>) -> Result<bool, VaultError> {
+        (**self).fetch(object, version, to)
     }
 
     fn destroy(&self, object: CustodyId) -> Result<(), VaultError> {

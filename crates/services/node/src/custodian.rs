@@ -9,7 +9,8 @@ use std::{
 
 use medveil_custodian::{
     Custodian, Done, Ledger, LedgerError, Reader, Settings, StudyWithdrawal, Tip, Vault,
-    VaultError, bundle,
+    VaultError,
+    bundle::{self, Contents},
 };
 use medveil_ledger::{
     Action, ChainId, CustodyId, Digest, Event, Key, OrganisationId, Outcome, Refusal, RequestId,
@@ -23,7 +24,7 @@ use crate::{
     Agent, Custody, Folder,
     agent::ActError,
     clock::now_ms,
-    custody::{self, CustodyClient, Deposit, LocalCustodyClient},
+    custody::{self, CustodyClient, Deposit, Fetch, LocalCustodyClient},
     files::create_private,
     index::{EventFilter, Place},
     sources,
@@ -198,12 +199,27 @@ struct NodeVault {
 impl Vault for NodeVault {
     fn keep(
         &self,
-        folder: &Path,
+        contents: Contents<'_>,
         label: Slug,
         version: u64,
         policy: Digest,
     ) -> Result<CustodyId, VaultError> {
-        deposit_folder(&self.client, &self.work, folder, label, version, policy)
+        deposit_folder(&self.client, &self.work, contents, label, version, policy)
+    }
+
+    fn fetch(&self, object: CustodyId, version: u64, to: Contents<'_>) -> Result<bool, VaultError> {
+        // A restored node knows the committee only after it has read the ceremonies.
+        if !self.ledger.runtime.block_on(self.custody.caught_up()) {
+            return Err(VaultError("the node is stopping".into()));
+        }
+        let (out, state) = (to.folder.with_extension("tar"), to.folder.with_extension("state"));
+        let wanted = Fetch { object, version, out, state };
+        let found = custody::fetch_own(&self.client, &wanted);
+        if !found.map_err(|error| VaultError(error.to_string()))? {
+            return Ok(false);
+        }
+        bundle::unpack_contents(&wanted.out, to).map_err(|error| VaultError(error.to_string()))?;
+        Ok(true)
     }
 
     fn destroy(&self, object: CustodyId) -> Result<(), VaultError> {
@@ -270,7 +286,7 @@ impl Vault for NodeVault {
 pub fn deposit_folder(
     client: &dyn CustodyClient,
     work: &Path,
-    folder: &Path,
+    contents: Contents<'_>,
     label: Slug,
     version: u64,
     policy: Digest,
@@ -285,7 +301,7 @@ pub fn deposit_folder(
     if kept.map_or(0, |kept| kept.version) < version || state.exists() {
         create_private(work).map_err(|error| fault(&error))?;
         if !bundle.exists() {
-            bundle::pack(folder, &bundle).map_err(|error| fault(&error))?;
+            bundle::pack_contents(contents, &bundle).map_err(|error| fault(&error))?;
         }
         let is_national = client.is_national().map_err(|error| fault(&error))?;
         let suite = if is_national { Suite::Sm4Gcm } else { Suite::Aes256Gcm };

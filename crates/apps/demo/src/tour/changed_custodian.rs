@@ -11,6 +11,7 @@ use std::rc::Rc;
 use medveil_client::HttpLedger;
 use medveil_commands::custody_client::HttpCustodyClient;
 use medveil_commands::signer::Signer;
+use medveil_custodian::bundle::Contents;
 use medveil_custodian::{
     Custodian, Done, Interrupt, Interrupted, Ledger, LedgerError, Point, Reader, Settings, Tip,
     Vault, VaultError,
@@ -112,12 +113,12 @@ pub(super) struct HospitalVault<'a> {
 impl Vault for HospitalVault<'_> {
     fn keep(
         &self,
-        folder: &Path,
+        contents: Contents<'_>,
         label: Slug,
         version: u64,
         policy: Digest,
     ) -> Result<CustodyId, VaultError> {
-        deposit_folder(&self.client, &self.work, folder, label, version, policy)
+        deposit_folder(&self.client, &self.work, contents, label, version, policy)
     }
 
     fn destroy(&self, object: CustodyId) -> Result<(), VaultError> {

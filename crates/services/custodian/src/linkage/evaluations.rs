@@ -48,17 +48,10 @@ impl Evaluations {
         key: &Study,
         study: Digest,
     ) -> Result<Self, CustodianError> {
-        let folder = home.join("linkage").join(format!("{dataset}-{study}"));
-        let files = match fs::read_dir(&folder) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-            files => files.and_then(|files| files.collect::<Result<Vec<_>, _>>()),
-        };
+        let folder = folder_of(home, dataset, study);
         let mut known = BTreeMap::new();
-        for file in files.map_err(file_fault(&folder))? {
-            // A file that was not finished has another name.
-            let name = file.file_name().to_str().and_then(|name| name.parse::<Digest>().ok());
-            let Some(batch) = name else { continue };
-            let entries = read::<Entries>(&file.path())?.into_iter();
+        for batch in batches_in(&folder)? {
+            let entries = read::<Entries>(&folder.join(batch.to_string()))?.into_iter();
             known.extend(entries.map(|(digest, evaluated)| (digest, (batch, evaluated))));
         }
         Ok(Self { folder, digests: key.prf(&["linkage", "inputs", &study.to_string()]), known })
@@ -106,13 +99,32 @@ impl Evaluations {
         let digests = inputs.iter().map(|input| self.digests.tag(&[input.as_slice()]));
         let entries: Entries = digests.zip(evaluated).collect();
         let name = batch_digest(&batch.elements);
-        let (partial, path) = (self.folder.join("partial"), self.folder.join(name.to_string()));
-        make_private(&self.folder)?;
-        let write = || crate::durable::write(&path, &partial, &borsh::to_vec(&(&entries, batch))?);
-        write().map_err(file_fault(&path))?;
+        let bytes = borsh::to_vec(&(&entries, batch)).map_err(file_fault(&self.folder))?;
+        write_batch(&self.folder, name, &bytes)?;
         self.known.extend(entries.into_iter().map(|(digest, it)| (digest, (name, it))));
         Ok(())
     }
+}
+
+/// The folder of a dataset's batches in a study. Each file is named after its batch.
+pub(super) fn folder_of(home: &Path, dataset: DatasetId, study: Digest) -> PathBuf {
+    home.join("linkage").join(format!("{dataset}-{study}"))
+}
+
+pub(super) fn batches_in(folder: &Path) -> Result<Vec<Digest>, CustodianError> {
+    let files = match fs::read_dir(folder) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        files => files.and_then(|files| files.collect::<Result<Vec<_>, _>>()),
+    };
+    // A file that was not finished has another name.
+    let files = files.map_err(file_fault(folder))?.into_iter();
+    Ok(files.filter_map(|file| file.file_name().to_str()?.parse().ok()).collect())
+}
+
+pub(super) fn write_batch(folder: &Path, name: Digest, bytes: &[u8]) -> Result<(), CustodianError> {
+    make_private(folder)?;
+    let path = folder.join(name.to_string());
+    crate::durable::write(&path, &folder.join("partial"), bytes).map_err(file_fault(&path))
 }
 
 /// Reads the beginning of a file.

@@ -13,6 +13,7 @@
 //! `tokens`, and `following` applies the lists of the others.
 
 mod evaluations;
+pub(crate) mod export;
 mod following;
 pub(crate) mod identities;
 mod leavers;

@@ -95,6 +95,15 @@ impl Store {
         Ok(write.commit()?)
     }
 
+    /// The tokens of a release's patients, by their record numbers.
+    pub(super) fn tokens(&self, release: ReleaseId) -> Result<Vec<(String, Digest)>, StoreError> {
+        let sql = "SELECT patient, token FROM linked_patient WHERE release = ?1";
+        let mut statement = self.db.prepare(sql)?;
+        let rows =
+            statement.query_map([release.0], |row| Ok((row.get(0)?, Digest(row.get(1)?))))?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
     pub(super) fn has_tokens(&self, release: ReleaseId) -> Result<bool, StoreError> {
         let sql = "SELECT 1 FROM linked_patient WHERE release = ?1";
         Ok(self.db.prepare_cached(sql)?.exists([release.0])?)

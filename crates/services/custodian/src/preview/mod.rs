@@ -8,7 +8,6 @@ mod committee;
 mod terms;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 use medveil_deid_core::receipt::Receipt;
 use medveil_ledger::answer_rules::AnswerPlan;
@@ -25,7 +24,7 @@ use medveil_protocol::{Notice, PreviewVerdict, ReleasePreview, build};
 use medveil_report::Statement;
 
 pub use self::{committee::preview_for_committee, terms::preview_terms};
-use crate::bundle::lost_columns;
+use crate::bundle::{Contents, lost_columns};
 use crate::custodian::{Custodian, reason_digest};
 use crate::delivery::Obstacle;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -307,7 +306,6 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
             folder: folder.clone(),
             selection,
             is_preview: true,
-            posted_root: None,
         };
         let figures = self.apply_plan(target, &progress, cohort, grant)?;
         let receipt = std::fs::read_to_string(folder.join("receipt.json"));
@@ -372,7 +370,7 @@ impl Ledger for ReadOnly<'_> {
 }
 
 impl Vault for ReadOnly<'_> {
-    fn keep(&self, _: &Path, _: Slug, _: u64, _: Digest) -> Result<CustodyId, VaultError> {
+    fn keep(&self, _: Contents<'_>, _: Slug, _: u64, _: Digest) -> Result<CustodyId, VaultError> {
         Err(VaultError(READ_ONLY.into()))
     }
 

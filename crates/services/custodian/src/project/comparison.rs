@@ -205,7 +205,7 @@ pub(super) fn each_file(
 }
 
 /// The receipt in a folder, if all its files are inside that folder.
-pub(super) fn read_receipt(folder: &Path) -> Option<Receipt> {
+pub(crate) fn read_receipt(folder: &Path) -> Option<Receipt> {
     let text = std::fs::read_to_string(folder.join("receipt.json")).ok()?;
     let is_inside = |file: &FileReceipt| {
         let mut parts = Path::new(&file.path).components();

@@ -4,28 +4,24 @@
 //! private notes of the run lead from each released record to its patient.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::PathBuf;
 
 use medveil_deid_core::receipt::Receipt;
 use medveil_ledger::state::release::Release;
-use medveil_ledger::{DatasetId, ReleaseId, Versioned};
+use medveil_ledger::{DatasetId, ReleaseId};
 
+use super::Delivery;
 use super::comparison::{each_file, read_receipt};
 use super::note::read_withdrawn;
-use super::precedent::delivery_id;
 use super::pseudonyms::Pseudonyms;
 use super::withdrawn::{Alias, History};
 use crate::custodian::Custodian;
-use crate::error::{CustodianError, JobError, file_fault};
-use crate::grant::Grant;
+use crate::error::{CustodianError, JobError};
 use crate::interrupt::Interrupt;
 use crate::layout::{Layout, SchemaFile};
 use crate::ledger::{Ledger, version};
-use crate::plans::by_record;
-use crate::progress::{Cohort, Progress};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
-use crate::release::Target;
 use crate::run::Private;
 use crate::source::Dataset;
 use crate::vault::Vault;
@@ -41,67 +37,42 @@ struct Origins {
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Records the posted deliveries of a release that are not recorded, as far as their files
-    /// exist. This reads the source again, so a first delivery waits until somebody needs it.
+    /// exist. A first delivery waits until somebody needs it.
     pub(crate) fn record_deliveries(&self, id: ReleaseId) -> Result<(), CustodianError> {
-        for number in History::new(&self.store.db, id).unrecorded()? {
-            let folder = self.release_folder(id, number);
-            let Some(receipt) = read_receipt(&folder) else { continue };
+        let history = History::new(&self.store.db, id);
+        for number in history.unrecorded()? {
             let Some(posted) = version::<Release>(&self.ledger, &id, number)? else { continue };
-            let private = self.read_private(id, number);
-            let aliases = match self.aliases(&posted.value, (&folder, &receipt), private) {
-                Ok(aliases) => aliases,
-                Err(JobError::Reason(_)) => continue,
-                Err(JobError::Error(error)) => return Err(error),
+            let noted = medveil_scratch::read(self.aliases_path(id, number)).ok();
+            let aliases = match noted.and_then(|bytes| borsh::from_slice(&bytes).ok()) {
+                Some(aliases) => Some(aliases),
+                None => self.find_aliases(Delivery::posted(&posted))?,
             };
-            let history = History::new(&self.store.db, id);
-            history.record(number, &aliases, &read_withdrawn(&folder))?;
+            if let Some(aliases) = aliases {
+                history.record(
+                    number,
+                    &aliases,
+                    &read_withdrawn(&self.release_folder(id, number)),
+                )?;
+            }
         }
         Ok(())
     }
 
-    /// Records the pseudonyms of a posted delivery whose files are lost and cannot be repeated.
-    ///
-    /// Every engine gives a patient the same pseudonym, so another run shows them. It suppresses
-    /// nobody: a list of deletions may name too many, but never too few.
-    pub(crate) fn record_lost_delivery(
+    /// The sealed file of a delivery's pseudonyms, which are found before it is posted.
+    pub(crate) fn aliases_path(&self, id: ReleaseId, number: u64) -> PathBuf {
+        self.releases(id).join(format!("{number}.aliases"))
+    }
+
+    /// Reads the pseudonyms from a delivery's files; `None` if those are missing or damaged.
+    pub(crate) fn find_aliases(
         &self,
-        posted: &Versioned<Release>,
-        mut cohort: Cohort,
-        grant: &Grant,
-    ) -> Result<(), JobError> {
-        let (id, version) = delivery_id(posted);
-        let Release { request, dataset, .. } = posted.value;
-        let history = History::new(&self.store.db, id);
-        if history.is_recorded(version)? {
-            return Ok(());
+        delivery: Delivery,
+    ) -> Result<Option<BTreeSet<Alias>>, CustodianError> {
+        match self.aliases(delivery) {
+            Ok(aliases) => Ok(Some(aliases)),
+            Err(JobError::Reason(_)) => Ok(None),
+            Err(JobError::Error(error)) => Err(error),
         }
-        if self.open_version(dataset, cohort.dataset_version).is_err() {
-            cohort.dataset_version = self.current(dataset)?.0;
-        }
-
-        // If the custodian is killed, its next start removes this folder by its prefix.
-        let scratch = tempfile::Builder::new().prefix("run-").tempdir_in(&self.settings.folder);
-        let scratch = scratch.map_err(file_fault(&self.settings.folder))?;
-        let selection = self.selection(request, &grant.request.ask)?;
-        let target = Target {
-            id,
-            version,
-            members: self.store.members(id, version)?,
-            folder: scratch.path().join("release"),
-            selection: selection.as_ref(),
-            is_preview: false,
-            posted_root: None,
-        };
-        let plan = self.due_plan(grant, id, (dataset, cohort.dataset_version), target.selection)?;
-        let progress = Progress::new(request, dataset);
-        let trial = self.run_plan(&target, &progress, cohort, (grant, &by_record(&plan)))?;
-
-        let receipt = read_receipt(&target.folder).ok_or(Reason::Destroyed)?;
-        let mut repeated = posted.value.clone();
-        repeated.figures.dataset_version = cohort.dataset_version;
-        let private = Ok(trial.result.private);
-        let aliases = self.aliases(&repeated, (&target.folder, &receipt), private)?;
-        Ok(history.record(version, &aliases, &BTreeSet::new())?)
     }
 
     /// The schema of a version of a dataset, or else of its latest one.
@@ -116,21 +87,19 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(found.and_then(|(.., text)| SchemaFile::parse(text)).unwrap_or_default())
     }
 
-    fn aliases(
-        &self,
-        posted: &Release,
-        (folder, receipt): (&Path, &Receipt),
-        private: Result<Private, JobError>,
-    ) -> Result<BTreeSet<Alias>, JobError> {
+    fn aliases(&self, delivery: Delivery) -> Result<BTreeSet<Alias>, JobError> {
+        let (id, number) = delivery.id();
+        let folder = &self.release_folder(id, number);
+        let receipt = read_receipt(folder).ok_or(Reason::Destroyed)?;
         // The source of an old delivery may be gone. Its pseudonyms count all the same.
-        let origins = match private.and_then(|private| self.origins(posted, receipt, private)) {
+        let origins = match self.origins(delivery, &receipt) {
             Ok(origins) => Some(origins),
             Err(JobError::Reason(_)) => None,
             Err(error) => return Err(error),
         };
 
-        let (settings, _) = self.dataset(posted.dataset)?;
-        let schema = self.schema_of(posted.dataset, posted.figures.dataset_version)?;
+        let (settings, _) = self.dataset(delivery.dataset)?;
+        let schema = self.schema_of(delivery.dataset, delivery.dataset_version)?;
         let finder = Pseudonyms::new(&schema, &settings.patient);
         let mut aliases = BTreeSet::new();
         let read = each_file(folder, finder, |file, pseudonyms| {
@@ -147,18 +116,19 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(aliases)
     }
 
-    fn origins(
-        &self,
-        posted: &Release,
-        receipt: &Receipt,
-        private: Private,
-    ) -> Result<Origins, JobError> {
-        let (settings, _) = self.dataset(posted.dataset)?;
-        let source = self.open_version(posted.dataset, posted.figures.dataset_version)?;
+    fn origins(&self, delivery: Delivery, receipt: &Receipt) -> Result<Origins, JobError> {
+        let (id, number) = delivery.id();
+        let (settings, _) = self.dataset(delivery.dataset)?;
+        let source = self.open_version(delivery.dataset, delivery.dataset_version)?;
         let patients = RecordPatients::read(&source, &settings.patient)?;
+        let private = match self.read_private(id, number) {
+            Err(JobError::Reason(_)) => {
+                all_records_of(&self.store.members(id, number)?, &source, &patients)
+            }
+            notes => notes?,
+        };
 
-        let id = ReleaseId::derive(posted.request, posted.dataset);
-        let keys = self.release_keys(posted.request, posted.dataset)?;
+        let keys = self.release_keys(delivery.request, delivery.dataset)?;
         let plan = receipt.plan().map_err(|_| Reason::Destroyed)?;
         let orders = source.files.iter().map(|file| keys.order(id, &plan, &file.name)).collect();
         Ok(Origins { source, patients, private, orders })
@@ -184,4 +154,20 @@ impl Origins {
         }
         records
     }
+}
+
+/// Stands in for lost notes with all the records that a delivery can have had. A released file
+/// with as many records has exactly these, and only such a file gets its patients.
+fn all_records_of(
+    members: &BTreeSet<String>,
+    source: &Dataset,
+    patients: &RecordPatients,
+) -> Private {
+    let mut private = Private::default();
+    for (at, file) in source.files.iter().enumerate() {
+        let runs = patients.runs(at);
+        let possible = runs.filter(|(_, patient)| patient.is_none_or(|id| members.contains(id)));
+        private.given.insert(file.name.clone(), possible.flat_map(|(run, _)| run).collect());
+    }
+    private
 }

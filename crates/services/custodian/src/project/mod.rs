@@ -28,7 +28,7 @@ pub(crate) mod stopped;
 pub(crate) mod withdrawn;
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 pub use crate::losses::LOSSES;
 pub use copy::{Updated, delivery_in, update};
@@ -39,10 +39,11 @@ use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::state::project::{Deliveries, PROJECT_RULES, PatientChanges, Project};
 use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
-use medveil_ledger::{ObjectRef, Outcome, ReleaseId, RequestId, Versioned};
+use medveil_ledger::{DatasetId, Digest, ObjectRef, Outcome, ReleaseId, RequestId, Versioned};
 pub use note::{Note, WITHDRAWN};
 pub use withdrawn::deletion_list;
 
+pub(crate) use self::comparison::read_receipt;
 use self::comparison::{Comparison, Contents, FormerLabels};
 use self::pseudonyms::Pseudonyms;
 use self::withdrawn::History;
@@ -208,7 +209,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// Compares a delivery with the one before, and writes the result into its folder. Returns
     /// `None` if it is no project's, or if the recipient has nothing to compare it with.
-    pub(crate) fn write_note(
+    fn write_note(
         &self,
         (id, number): (ReleaseId, u64),
         progress: &Progress,
@@ -229,9 +230,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
         let (folder, earlier) =
             (self.release_folder(id, number), self.release_folder(other.0, other.1));
-        let labels_path =
-            |(id, number): (ReleaseId, u64)| self.releases(id).join(format!("{number}.labels"));
-        let former = FormerLabels::read(&labels_path(other));
+        let former = FormerLabels::read(&self.former_labels_path(other.0, other.1));
         let described = latest::<Deliveries>(&self.ledger, &other.0)?;
         let risk_before_ppm = described.map_or(before.risk_ppm, |found| found.value.risk_ppm);
         // A restore may have lost the labels, but not the risk that was measured with them.
@@ -246,7 +245,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             (Some(old), Some(new)) => Comparison::new(&old, new, former.unwrap_or_default()),
             _ => Comparison::unknown(),
         };
-        found.former.write(&labels_path((id, number)))?;
+        found.former.write(&self.former_labels_path(id, number))?;
 
         // The lists of patients also count those whom a plan gives no pseudonym.
         let (old, new) = (self.store.members(other.0, other.1)?, self.store.members(id, number)?);
@@ -272,6 +271,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         note.write(&folder, &found, &withdrawn).map_err(file_fault(&folder))?;
         let has_lost_records = found.has_lost_records;
         Ok(Some(Noted { before, risk_ppm, risk_before_ppm, has_lost_records }))
+    }
+
+    /// The file of the labels that a delivery no longer shows.
+    pub(crate) fn former_labels_path(&self, id: ReleaseId, number: u64) -> PathBuf {
+        self.releases(id).join(format!("{number}.labels"))
     }
 
     /// The delivery that the recipient has before this one, with its figures.
@@ -310,10 +314,37 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 }
 
 /// A release, and the number of one of its deliveries.
-type DeliveryId = (ReleaseId, u64);
+pub(crate) type DeliveryId = (ReleaseId, u64);
+
+/// A delivery that has been made, whether it is posted or not.
+#[derive(Clone, Copy)]
+pub(crate) struct Delivery {
+    pub(crate) request: RequestId,
+    pub(crate) dataset: DatasetId,
+    pub(crate) number: u64,
+    pub(crate) dataset_version: u64,
+    pub(crate) root: Digest,
+}
+
+impl Delivery {
+    pub(crate) fn of_job(number: u64, progress: &Progress, figures: &Figures) -> Self {
+        let Figures { dataset_version, root, .. } = *figures;
+        Self { request: progress.request, dataset: progress.dataset, number, dataset_version, root }
+    }
+
+    pub(crate) fn posted(posted: &Versioned<Release>) -> Self {
+        let Release { request, dataset, .. } = posted.value;
+        let Figures { dataset_version, root, .. } = posted.value.figures;
+        Self { request, dataset, number: posted.version, dataset_version, root }
+    }
+
+    pub(crate) fn id(self) -> DeliveryId {
+        (ReleaseId::derive(self.request, self.dataset), self.number)
+    }
+}
 
 /// What the comparison with the delivery before has found.
-pub(crate) struct Noted {
+struct Noted {
     before: Figures,
     /// The risk of all deliveries together, with and without this one.
     risk_ppm: u32,

@@ -23,14 +23,14 @@ use serde_json::Value;
 
 use super::DeliveryId;
 use super::comparison::read_receipt;
-use super::continuation::{engine_name, is_repeated, posted_before};
+use super::continuation::{engine_name, posted_before};
 use crate::amendments::{Amendments, change};
 use crate::changes::file_at;
 use crate::custodian::Custodian;
 use crate::error::JobError;
 use crate::interrupt::Interrupt;
 use crate::layout::{Layout, SchemaFile};
-use crate::ledger::{Ledger, version};
+use crate::ledger::Ledger;
 use crate::models::{Models, set_patients};
 use crate::store::{Store, StoreError, integer};
 use crate::vault::Vault;
@@ -84,12 +84,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         dataset: DatasetId,
         plan: &Plan,
     ) -> Result<ProjectPrecedent, JobError> {
-        // To be rebuilt, another engine's delivery must also follow what that engine implied.
-        let own = version::<Release>(&self.ledger, &ReleaseId::derive(request, dataset), number)?;
-        let mut next = match own.filter(|own| !is_repeated(&own.value.figures.engine)) {
-            Some(own) => Some(own),
-            None => posted_before(&self.ledger, (request, number), dataset)?,
-        };
+        let mut next = posted_before(&self.ledger, (request, number), dataset)?;
         let mut precedent = ProjectPrecedent::default();
         let mut unread = Vec::new();
         while let Some(posted) = next {
@@ -106,7 +101,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             if let Some(receipt) = self.posted_receipt(posted) {
                 precedent.add_receipt(&receipt, &files, plan);
                 self.store.set_precedent(delivery_id(posted), &precedent)?;
-            } else if !is_repeated(&posted.value.figures.engine) {
+            } else if implied_precedent(&posted.value, plan) != Precedent::default() {
                 let patient = &self.dataset(dataset)?.0.patient;
                 precedent.add_lost_receipt(&posted.value, &files, plan, patient);
             }
@@ -300,7 +295,7 @@ impl KeyForm {
 }
 
 impl Store {
-    fn precedent(
+    pub(crate) fn precedent(
         &self,
         (release, version): DeliveryId,
     ) -> Result<Option<ProjectPrecedent>, StoreError> {
@@ -310,7 +305,7 @@ impl Store {
         serde_json::from_str(&text).map_err(|_| StoreError::Damaged { table: "precedent" })
     }
 
-    fn set_precedent(
+    pub(crate) fn set_precedent(
         &self,
         (release, version): DeliveryId,
         precedent: &ProjectPrecedent,

@@ -10,7 +10,7 @@ use medveil_table::LocalRecoding;
 use rusqlite::{OptionalExtension as _, params};
 
 use super::DeliveryId;
-use super::continuation::{is_repeated, posted_before};
+use super::continuation::posted_before;
 use super::precedent::{FormerRules, delivery_id};
 use crate::custodian::Custodian;
 use crate::error::JobError;
@@ -31,9 +31,6 @@ pub(crate) const TABLE: &str = "
         PRIMARY KEY (release, version)
     );
 ";
-
-/// The number of a release's registers that are kept, to rebuild a challenged delivery.
-const KEPT: u64 = 8;
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The register that a delivery with classes of `k` must follow.
@@ -72,12 +69,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if stored.is_none() && FormerRules::of(&posted.value, plan) < FormerRules::FrozenLabels {
             return Ok((0, Sealed::default()));
         }
-        let lost = lost_labels((id, last));
-        if is_repeated(&posted.value.figures.engine) {
-            return Err(lost.into());
-        }
-        // No run can make them again, so the project waits for the operator.
-        tracing::warn!("{lost}");
+        // A new run would give other labels, so the project waits for the operator.
+        tracing::warn!("{}", lost_labels((id, last)));
         Err(held(LOST).into())
     }
 
@@ -113,7 +106,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
 impl Store {
     /// The latest register of a release up to a version, after its own version and its k.
-    fn frozen_labels(
+    pub(crate) fn frozen_labels(
         &self,
         (release, version): DeliveryId,
     ) -> Result<Option<(u64, u64, Sealed)>, StoreError> {
@@ -136,7 +129,12 @@ impl Store {
             "INSERT OR REPLACE INTO frozen_labels VALUES (?1, ?2, ?3, ?4)",
             params![release.0, integer(version), integer(k), register.as_bytes()],
         )?;
-        self.remove_frozen_labels((release, version.saturating_sub(KEPT)))
+
+        // The one before stays, since this attempt may never be posted.
+        let sql = "DELETE FROM frozen_labels WHERE release = ?1 AND version < \
+                   (SELECT max(version) FROM frozen_labels WHERE release = ?1 AND version < ?2)";
+        self.db.execute(sql, params![release.0, integer(version)])?;
+        Ok(())
     }
 
     pub(crate) fn remove_frozen_labels(

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::extract::Recalled;
 use medveil_deid_core::plan::Plan;
@@ -33,6 +34,18 @@ pub(crate) const TABLE: &str = "
 /// columns by their file, so that new ones can be told from them.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Removals(BTreeMap<String, Vec<Delivered>>);
+
+/// The [`Removals`] of a study as they go into custody: each text once, with its deliveries.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct StudyRemovals(BTreeMap<String, Vec<Remover>>);
+
+#[derive(BorshSerialize, BorshDeserialize)]
+struct Remover {
+    release: ReleaseId,
+    version: u64,
+    study: ReleaseId,
+    dataset_version: u64,
+}
 
 /// A column of a delivery.
 #[derive(Serialize, Deserialize)]
@@ -183,7 +196,7 @@ fn columns(file: &SchemaFile) -> &[Column] {
 
 impl Store {
     /// What a study's posted deliveries have removed from the versions of a dataset before this
-    /// one. Later versions do not count, so that a delivery can be repeated.
+    /// one.
     pub(crate) fn removals_before(
         &self,
         study: ReleaseId,
@@ -220,7 +233,50 @@ impl Store {
         (study, dataset_version): (ReleaseId, u64),
         removals: &Removals,
     ) -> Result<(), StoreError> {
-        let text = self.seal(label, &serde_json::json!(removals).to_string())?;
+        let remover = Remover { release, version, study, dataset_version };
+        self.insert_removals(label, &remover, &serde_json::json!(removals).to_string())
+    }
+
+    /// What a version and the posted deliveries of its study have removed.
+    pub(crate) fn export_removals(
+        &self,
+        (release, version): (ReleaseId, u64),
+    ) -> Result<StudyRemovals, StoreError> {
+        let mut statement = self.db.prepare(
+            "SELECT removed, release, version, study, dataset_version \
+             FROM removal JOIN given USING (release, version) \
+             WHERE study = (SELECT study FROM removal WHERE release = ?1 AND version = ?2) \
+             AND (posted = 1 OR release = ?1 AND version = ?2)",
+        )?;
+        let mut rows = statement.query(params![release.0, integer(version)])?;
+        let mut all = StudyRemovals::default();
+        while let Some(row) = rows.next()? {
+            let remover = Remover {
+                release: ReleaseId(row.get(1)?),
+                version: number(row, 2)?,
+                study: ReleaseId(row.get(3)?),
+                dataset_version: number(row, 4)?,
+            };
+            all.0.entry(sealed_text(row, 0)?.unwrap_or_default()).or_default().push(remover);
+        }
+        Ok(all)
+    }
+
+    pub(crate) fn import_removals(
+        &self,
+        label: Slug,
+        all: &StudyRemovals,
+    ) -> Result<(), StoreError> {
+        let write = self.db.unchecked_transaction()?;
+        for (text, removers) in &all.0 {
+            removers.iter().try_for_each(|remover| self.insert_removals(label, remover, text))?;
+        }
+        Ok(write.commit()?)
+    }
+
+    fn insert_removals(&self, label: Slug, by: &Remover, text: &str) -> Result<(), StoreError> {
+        let Remover { release, version, study, dataset_version } = *by;
+        let text = self.seal(label, text)?;
         self.db.execute(
             "INSERT OR REPLACE INTO removal VALUES (?1, ?2, ?3, ?4, ?5)",
             params![release.0, integer(version), study.0, integer(dataset_version), text],

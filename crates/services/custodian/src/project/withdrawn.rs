@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_ledger::ReleaseId;
 use rusqlite::{Connection, OpenFlags, Params, params};
 
@@ -56,10 +57,18 @@ pub fn deletion_list(
 }
 
 /// A pseudonym with its patient, who is empty if unknown.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Alias {
+#[derive(PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Alias {
     pub(super) pseudonym: String,
     pub(super) patient: String,
+}
+
+/// The recorded pseudonyms of a release, as they go into custody.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(crate) struct RecordedAliases {
+    versions: BTreeSet<u64>,
+    /// Each with the last version that had it.
+    aliases: Vec<(Alias, u64)>,
 }
 
 /// What the database knows of the deliveries of one release.
@@ -117,8 +126,7 @@ impl<'a> History<'a> {
         staying: &BTreeSet<String>,
         last: u64,
     ) -> Result<bool, StoreError> {
-        let sql = "SELECT version FROM aliased WHERE release = ?1";
-        let recorded = self.versions(sql)?;
+        let recorded = self.recorded()?;
         // A plan may give no pseudonyms at all.
         if !recorded.is_empty() && !self.has_pseudonyms()? {
             return Ok(true);
@@ -170,9 +178,51 @@ impl<'a> History<'a> {
         for pseudonym in listed {
             self.add(pseudonym, "", 0)?;
         }
-        let sql = "INSERT OR IGNORE INTO aliased VALUES (?1, ?2)";
-        write.execute(sql, params![self.release, integer(version)])?;
+        self.set_recorded(version)?;
         Ok(write.commit()?)
+    }
+
+    pub(crate) fn export(&self) -> Result<RecordedAliases, StoreError> {
+        let sql = "SELECT pseudonym, patient, version FROM alias WHERE release = ?1";
+        let mut statement = self.db.prepare(sql)?;
+        let rows = statement.query_map([self.release], |row| {
+            Ok((Alias { pseudonym: row.get(0)?, patient: row.get(1)? }, number(row, 2)?))
+        })?;
+        let aliases = rows.collect::<Result<_, _>>()?;
+        Ok(RecordedAliases { versions: self.recorded()?, aliases })
+    }
+
+    /// Adds what was [exported](Self::export), all at once.
+    pub(crate) fn import(&self, recorded: &RecordedAliases) -> Result<(), StoreError> {
+        let write = self.db.unchecked_transaction()?;
+        for (Alias { pseudonym, patient }, version) in &recorded.aliases {
+            self.add(pseudonym, patient, *version)?;
+        }
+        recorded.versions.iter().try_for_each(|version| self.set_recorded(*version))?;
+        Ok(write.commit()?)
+    }
+
+    /// Takes the list in the `latest` delivery for the pseudonyms of lost earlier ones. Its owner
+    /// may have lost some in a former restore, so it must have one for each patient who has left.
+    pub(crate) fn complete_from_list(&self, latest: u64) -> Result<(), StoreError> {
+        if !self.is_recorded(latest)? {
+            return Ok(());
+        }
+        let known = &self.members(latest)? | &self.named_patients()?;
+        let mut unnamed = BTreeSet::new();
+        for version in 1..latest {
+            if !self.has_cohort(version)? {
+                return Ok(());
+            }
+            unnamed.extend(&self.members(version)? - &known);
+        }
+
+        let sql = "SELECT pseudonym FROM alias WHERE release = ?1 GROUP BY pseudonym \
+                   HAVING max(version) < ?2 AND max(patient) = ''";
+        if self.texts(sql, params![self.release, integer(latest)])?.len() >= unnamed.len() {
+            (1..latest).try_for_each(|version| self.set_recorded(version))?;
+        }
+        Ok(())
     }
 
     /// Forgets which patient had which pseudonym, for a release that is destroyed. Its list stays.
@@ -228,12 +278,22 @@ impl<'a> History<'a> {
         self.exists(sql, version)
     }
 
-    pub(crate) fn is_recorded(&self, version: u64) -> Result<bool, StoreError> {
+    fn is_recorded(&self, version: u64) -> Result<bool, StoreError> {
         self.exists("SELECT 1 FROM aliased WHERE release = ?1 AND version = ?2", version)
     }
 
+    fn recorded(&self) -> Result<BTreeSet<u64>, StoreError> {
+        self.versions("SELECT version FROM aliased WHERE release = ?1")
+    }
+
+    fn set_recorded(&self, version: u64) -> Result<(), StoreError> {
+        let sql = "INSERT OR IGNORE INTO aliased VALUES (?1, ?2)";
+        self.db.execute(sql, params![self.release, integer(version)])?;
+        Ok(())
+    }
+
     /// The patients who have a pseudonym.
-    pub(crate) fn named_patients(&self) -> Result<BTreeSet<String>, StoreError> {
+    fn named_patients(&self) -> Result<BTreeSet<String>, StoreError> {
         self.texts("SELECT patient FROM alias WHERE release = ?1 AND patient <> ''", [self.release])
     }
 

@@ -15,32 +15,16 @@ use crate::register::{RegisterError, View};
 use crate::vault::Vault;
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
-    /// The height of the first batch that the register has after a lost one. `None` unless the
-    /// given batch is lost for good.
-    pub(crate) fn successor_of_lost(
-        &self,
-        batch: &Versioned<Register>,
-    ) -> Result<Option<u64>, LedgerError> {
-        let open = |batch: &Versioned<Register>| View::open(&self.settings.folder, batch);
-        let Some(last) = self.posted_register()? else { return Ok(None) };
-        if !matches!(open(batch), Err(RegisterError::Incomplete { .. })) || open(&last).is_err() {
-            return Ok(None);
-        }
-        for number in batch.version + 1..last.version {
-            let next = version::<Register>(&self.ledger, &self.ledger.organisation(), number)?;
-            if let Some(next) = next.filter(|next| open(next).is_ok()) {
-                return Ok(Some(next.height));
-            }
-        }
-        Ok(Some(last.height))
-    }
-
     /// Fails for good if a batch is lost for good.
     pub(crate) fn check_batch_kept(&self, batch: &Versioned<Register>) -> Result<(), JobError> {
-        match self.successor_of_lost(batch)? {
-            Some(_) => Err(Reason::DecisionsLost { batch: batch.version }.into()),
-            None => Ok(()),
+        let Some(last) = self.posted_register()? else { return Ok(()) };
+        let folder = &self.settings.folder;
+        if matches!(View::open(folder, batch), Err(RegisterError::Incomplete { .. }))
+            && View::open(folder, &last).is_ok()
+        {
+            return Err(Reason::DecisionsLost { batch: batch.version }.into());
         }
+        Ok(())
     }
 
     /// Whether the steward has accepted a loss of decisions after a height.

@@ -2,12 +2,24 @@
 //!
 //! The custodian need not know that it was restored. It notes its organisation's handles and
 //! releases from the ledger's events, and compares them with its database in every turn.
+//!
+//! | module | job |
+//! |---|---|
+//! | `links` | the patients of handles |
+//! | `releases` | which posted versions are missing, and what waits for them |
+//! | `private_part`, `records` | what goes into custody with a version, for its owner alone |
+//! | `fetch` | taking a version out of custody, and checking it |
+//! | `members`, `lost_batches` | the patients of a version that custody does not name |
 
+mod fetch;
 mod links;
 mod lost_batches;
+mod members;
+mod private_part;
+mod records;
 mod releases;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) use links::has_denial;
 use medveil_ledger::{AccountId, DatasetId, Digest, Event, FactValue, ReleaseId};
@@ -52,7 +64,7 @@ pub(crate) const TABLES: &str = "
 pub struct Unrecovered {
     /// Handles that have a denial in force and are linked to no record.
     pub denials: Vec<AccountId>,
-    /// Posted releases that cannot be rebuilt.
+    /// Posted releases that cannot be restored.
     pub releases: Vec<ReleaseId>,
     /// Whether the consent register lacks decisions that the ledger commits to.
     pub lacks_decisions: bool,
@@ -69,6 +81,8 @@ pub(crate) struct Attempts {
     searched: (Vec<AccountId>, Vec<(DatasetId, u64)>),
     pub(crate) denials: Vec<AccountId>,
     lost: BTreeMap<(ReleaseId, u64), releases::Lost>,
+    /// The versions that custody has supplied. What they lacked, another fetch would lack too.
+    fetched: BTreeSet<(ReleaseId, u64)>,
     pub(crate) lacks_decisions: bool,
     /// The register's last batch and the ledger's, when no lost undo was found between them.
     pub(crate) undos_searched: Option<(u64, u64)>,

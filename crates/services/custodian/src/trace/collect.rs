@@ -242,6 +242,13 @@ impl Store {
         Ok(self.db.query_row(sql, params![id.0, integer(version)], |row| number(row, 0))?)
     }
 
+    /// Lets the next turn index a delivery whose files were missing.
+    pub(crate) fn set_untraced(&self, id: ReleaseId, version: u64) -> Result<(), StoreError> {
+        let sql = "DELETE FROM traced WHERE release = ?1 AND version = ?2";
+        self.db.execute(sql, params![id.0, integer(version)])?;
+        Ok(())
+    }
+
     fn set_traced(&self, id: ReleaseId, version: u64, due: Option<u64>) -> Result<(), StoreError> {
         let sql = "INSERT OR REPLACE INTO traced VALUES (?1, ?2, ?3)";
         self.db.execute(sql, params![id.0, integer(version), due.map(integer)])?;

@@ -82,6 +82,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         settings: &DatasetSettings,
         version: u64,
         registered: &Fingerprint,
+        restored: Option<String>,
     ) -> Result<Option<String>, JobError> {
         let (_, study) = self.dataset(id)?;
         let inputs = [self.copy(settings, version)];
@@ -93,9 +94,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
 
         // The versions of a dataset often have the same schema.
-        let mut stored =
-            self.store.versions(settings.label)?.into_iter().map(|(.., schema)| schema);
-        if let Some(schema) = stored.find(|schema| schema_digest(schema) == registered.schema) {
+        let stored = self.store.versions(settings.label)?.into_iter().map(|(.., schema)| schema);
+        let mut known = stored.chain(restored);
+        if let Some(schema) = known.find(|schema| schema_digest(schema) == registered.schema) {
             return Ok(Some(schema));
         }
 

@@ -347,7 +347,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let fingerprint = &registered.value.fingerprint;
         let adopt = |converted: Option<&Converted>| -> Result<Adoption, JobError> {
             self.copy_converted(source, converted, version, None)?;
-            let found = self.matching_schema(id, settings, version, fingerprint);
+            let found = self.matching_schema(id, settings, version, fingerprint, None);
             if let Ok(Some(schema)) = &found {
                 self.note_version(settings, version, fingerprint, schema)?;
                 return Ok(Adoption::Adopted);

@@ -14,6 +14,7 @@ use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, latest};
 use crate::reason::Reason;
 use crate::settings::DatasetSettings;
+use crate::source::live;
 use crate::vault::Vault;
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
@@ -94,23 +95,57 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// Verifies and notes the copy of an earlier version, if the operator has put it back.
-    pub(crate) fn adopt_copy(&self, id: DatasetId, version: u64) -> Result<(), JobError> {
-        let (settings, _) = self.dataset(id)?;
-        if self.copy(settings, version).exists()
-            && self.store.versions(settings.label)?.iter().all(|noted| noted.0 != version)
-            && let Some(registered) =
-                crate::ledger::version::<Registered>(&self.ledger, &id, version)?
-        {
-            self.seal_copies(settings, &self.copy(settings, version))?;
-            self.seal_names(settings, version)?;
-            let fingerprint = &registered.value.fingerprint;
-            let Some(schema) = self.matching_schema(id, settings, version, fingerprint)? else {
-                let label = settings.label;
-                tracing::warn!(%label, version, "a copy is useless without its registered schema");
-                return Ok(());
-            };
-            self.note_version(settings, version, fingerprint, &schema)?;
+    /// Verifies and notes the copy of an earlier version, if the operator has put it back or
+    /// another version has the same records. `restored` is the schema that custody has kept.
+    pub(crate) fn adopt_copy(
+        &self,
+        id: DatasetId,
+        version: u64,
+        restored: Option<String>,
+    ) -> Result<(), JobError> {
+        let registered = crate::ledger::version::<Registered>(&self.ledger, &id, version)?;
+        let Some(registered) = registered else { return Ok(()) };
+        if self.has_copy(id, version)? {
+            return Ok(());
+        }
+        let (settings, fingerprint) = (self.dataset(id)?.0, &registered.value.fingerprint);
+        if restored.is_some() {
+            self.share_equal_copy(settings, version, fingerprint)?;
+        }
+        if !self.copy(settings, version).exists() {
+            return Ok(());
+        }
+
+        self.seal_copies(settings, &self.copy(settings, version))?;
+        self.seal_names(settings, version)?;
+        let Some(schema) = self.matching_schema(id, settings, version, fingerprint, restored)?
+        else {
+            let label = settings.label;
+            tracing::warn!(%label, version, "a copy is useless without its registered schema");
+            return Ok(());
+        };
+        Ok(self.note_version(settings, version, fingerprint, &schema)?)
+    }
+
+    pub(crate) fn has_copy(&self, id: DatasetId, version: u64) -> Result<bool, CustodianError> {
+        let Some((settings, _)) = self.datasets.get(&id) else { return Ok(false) };
+        Ok(self.store.versions(settings.label)?.iter().any(|(noted, ..)| *noted == version))
+    }
+
+    /// Gives a version the files of another with the same root. A program that infers another
+    /// schema has registered the same records again.
+    fn share_equal_copy(
+        &self,
+        settings: &DatasetSettings,
+        version: u64,
+        wanted: &Fingerprint,
+    ) -> Result<(), JobError> {
+        for (other, noted, _) in self.store.versions(settings.label)? {
+            let noted = serde_json::from_str::<Fingerprint>(&noted);
+            if noted.is_ok_and(|noted| noted.root == wanted.root) {
+                let equal = self.copy(settings, other);
+                return self.copy_source(settings, version, &live(&equal)?, Some(&equal));
+            }
         }
         Ok(())
     }

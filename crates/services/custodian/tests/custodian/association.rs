@@ -2,9 +2,10 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::rc::Rc;
 
+use medveil_custodian::bundle::Contents;
 use medveil_custodian::joint::{Parcel, SumRequest, message_file};
 use medveil_custodian::*;
 use medveil_deid_core::study::MasterKey;
@@ -87,7 +88,7 @@ impl Nodes {
 }
 
 impl Vault for Nodes {
-    fn keep(&self, _: &Path, _: Slug, _: u64, _: Digest) -> Result<CustodyId, VaultError> {
+    fn keep(&self, _: Contents<'_>, _: Slug, _: u64, _: Digest) -> Result<CustodyId, VaultError> {
         panic!("a job puts no records into custody");
     }
 

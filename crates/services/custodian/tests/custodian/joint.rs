@@ -2,9 +2,10 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::rc::Rc;
 
+use medveil_custodian::bundle::Contents;
 use medveil_custodian::joint::{Parcel, ParcelError, held_answer, message_file, small_selections};
 use medveil_custodian::register::{Defaults, Fields, Import, Names, Recorder};
 use medveil_custodian::*;
@@ -47,7 +48,7 @@ struct Post {
 }
 
 impl Vault for Post {
-    fn keep(&self, _: &Path, _: Slug, _: u64, _: Digest) -> Result<CustodyId, VaultError> {
+    fn keep(&self, _: Contents<'_>, _: Slug, _: u64, _: Digest) -> Result<CustodyId, VaultError> {
         panic!("a job puts no records into custody");
     }
 

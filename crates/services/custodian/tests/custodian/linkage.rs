@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::rc::Rc;
 
 use medveil_custodian::audit::Fault;
+use medveil_custodian::bundle::Contents;
 use medveil_custodian::trace::Confidence;
 use medveil_custodian::*;
 use medveil_deid_core::code::resident_id::compose;
@@ -102,12 +103,16 @@ struct Members {
 impl Vault for Members {
     fn keep(
         &self,
-        at: &Path,
+        at: Contents<'_>,
         label: Slug,
         n: u64,
         policy: Digest,
     ) -> Result<CustodyId, VaultError> {
         self.safe.keep(at, label, n, policy)
+    }
+
+    fn fetch(&self, object: CustodyId, n: u64, to: Contents<'_>) -> Result<bool, VaultError> {
+        self.safe.fetch(object, n, to)
     }
 
     fn destroy(&self, object: CustodyId) -> Result<(), VaultError> {
@@ -399,7 +404,7 @@ fn pseudonyms_under_another_key_than_the_studys_are_caught() {
     impl Vault for Elsewhere {
         fn keep(
             &self,
-            at: &Path,
+            at: Contents<'_>,
             label: Slug,
             n: u64,
             of: Digest,

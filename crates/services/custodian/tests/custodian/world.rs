@@ -107,6 +107,7 @@ impl Ledger for Book {
 
 /// The names and contents of files.
 type Files = BTreeMap<String, Vec<u8>>;
+type ByVersion<T> = BTreeMap<(CustodyId, u64), T>;
 
 fn collect(root: &Path, folder: &Path, files: &mut Files) {
     for entry in std::fs::read_dir(folder).unwrap() {
@@ -120,12 +121,21 @@ fn collect(root: &Path, folder: &Path, files: &mut Files) {
     }
 }
 
+fn write_files(folder: &Path, files: &Files) {
+    for (name, bytes) in files {
+        std::fs::create_dir_all(folder.join(name).parent().unwrap()).unwrap();
+        std::fs::write(folder.join(name), bytes).unwrap();
+    }
+}
+
 /// Custody that stores folders in memory, and registers them by the rules.
 #[derive(Clone)]
 pub struct Safe {
     pub book: Book,
     /// The files by object and version.
-    pub kept: Rc<RefCell<BTreeMap<(CustodyId, u64), Files>>>,
+    pub kept: Rc<RefCell<ByVersion<Files>>>,
+    /// The private part of each.
+    pub private: Rc<RefCell<ByVersion<Vec<u8>>>>,
     pub down: Rc<Cell<bool>>,
     pub documents: Rc<RefCell<BTreeMap<RequestId, Document>>>,
 }
@@ -133,7 +143,7 @@ pub struct Safe {
 impl Vault for Safe {
     fn keep(
         &self,
-        folder: &Path,
+        contents: bundle::Contents<'_>,
         label: Slug,
         version: u64,
         policy: Digest,
@@ -148,7 +158,9 @@ impl Vault for Safe {
             return Ok(id);
         }
         let mut files = Files::new();
-        collect(folder, folder, &mut files);
+        collect(contents.folder, contents.folder, &mut files);
+        let private = std::fs::read(contents.private.unwrap()).unwrap();
+        self.private.borrow_mut().insert((id, version), private);
         self.kept.borrow_mut().insert((id, version), files);
         let wrapped_key = bounded::OpaqueBytes::new(vec![7; 64]).unwrap();
         let register =
@@ -158,12 +170,36 @@ impl Vault for Safe {
         Ok(id)
     }
 
+    fn fetch(
+        &self,
+        object: CustodyId,
+        version: u64,
+        to: bundle::Contents<'_>,
+    ) -> Result<bool, VaultError> {
+        if self.down.get() {
+            return Err(VaultError("too few members answer".into()));
+        }
+        let keys = BTreeMap::from([(organisation("hospital-2"), Digest([5; 32]))]);
+        let request = CustodyRequestKey { object, version, keys };
+        let done = self.book.act(request.into()).map_err(|error| VaultError(error.to_string()))?;
+        assert_eq!(done.outcome, Outcome::Applied);
+
+        let kept = self.kept.borrow();
+        let Some(files) = kept.get(&(object, version)) else { return Ok(false) };
+        write_files(to.folder, files);
+        if let Some(private) = self.private.borrow().get(&(object, version)) {
+            std::fs::write(to.private.unwrap(), private).unwrap();
+        }
+        Ok(true)
+    }
+
     fn request_document(&self, request: RequestId, _: Digest) -> Option<Document> {
         self.documents.borrow().get(&request).cloned()
     }
 
     fn destroy(&self, object: CustodyId) -> Result<(), VaultError> {
         self.kept.borrow_mut().retain(|(id, _), _| *id != object);
+        self.private.borrow_mut().retain(|(id, _), _| *id != object);
         Ok(())
     }
 }
@@ -279,6 +315,7 @@ impl World {
         let safe = Safe {
             book: book.clone(),
             kept: Rc::default(),
+            private: Rc::default(),
             down: Rc::default(),
             documents: Rc::default(),
         };
@@ -516,11 +553,8 @@ impl World {
         let object = posted.value.figures.custody.unwrap();
         let kept = ledger::at::<Custody>(&self.book, &object, posted.height).unwrap().unwrap();
         let fetched = self.home.path().join(format!("fetched/{id}/{version}"));
-        for (name, bytes) in
-            self.safe.kept.borrow().get(&(object, kept.version)).into_iter().flatten()
-        {
-            std::fs::create_dir_all(fetched.join(name).parent().unwrap()).unwrap();
-            std::fs::write(fetched.join(name), bytes).unwrap();
+        if let Some(files) = self.safe.kept.borrow().get(&(object, kept.version)) {
+            write_files(&fetched, files);
         }
         fetched
     }

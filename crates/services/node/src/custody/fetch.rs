@@ -23,7 +23,7 @@ use std::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_ledger::{
     Action, CustodyId, Digest, OrganisationId, Versioned,
-    action::CustodyReportPartial,
+    action::{CustodyReportPartial, CustodyRequestKey},
     state::custody::{Custody as Registered, OneTimeKeys as LedgerKeys},
 };
 use medveil_vault::{
@@ -32,7 +32,7 @@ use medveil_vault::{
         Identity, OneTimeKeys, Partial, RecoverError, RequestSecrets, SealedPartial, WrappedKey,
         recover,
     },
-    envelope::{CHUNK_BYTES, Subject},
+    envelope::{CHUNK_BYTES, OpenError, Subject},
     manifest::Manifest,
     object,
     shards::{Faults, ShardSource, SourceError},
@@ -137,6 +137,33 @@ pub fn fetch_into(
         let faults = object::open(manifest, source, key, &mut timed)?;
         Ok((faults, timed.first.unwrap_or_else(Instant::now)))
     })
+}
+
+/// Fetches an object of the client's own organisation. Returns `false` if a quorum has given the
+/// key, and yet the object cannot be read: the members run, so waiting for them will hardly help.
+pub(crate) fn fetch_own(client: &dyn CustodyClient, fetch: &Fetch) -> Result<bool, CustodyError> {
+    let Fetch { object, version, .. } = *fetch;
+    let registered = client.registered(object, Some(version))?.ok_or(CustodyError::Unknown)?;
+    let ask = |keys| Action::from(CustodyRequestKey { object, version, keys });
+    let (opened, _) = open_key(client, fetch, &registered, &mut resume_or_begin(fetch)?, &ask)?;
+    progress::erase(&fetch.state)?;
+
+    let subject = subject(object, version);
+    let digest = VaultDigest(registered.value.manifest.0);
+    let written = client.manifest(&subject).map_err(CustodyError::from).and_then(|manifest| {
+        write(client, &subject, &Manifest::check(&manifest, &digest)?, &opened.key, &fetch.out)
+    });
+    match written {
+        Ok(_) => Ok(true),
+        Err(
+            error @ (CustodyError::File { .. }
+            | CustodyError::Object(object::CustodyError::Open(OpenError::Io(_)))),
+        ) => Err(error),
+        Err(error) => {
+            tracing::warn!(%object, version, %error, "custody cannot supply an object");
+            Ok(false)
+        }
+    }
 }
 
 /// Recovers the key, and lets `decrypt` read the object as [`write()`] does.

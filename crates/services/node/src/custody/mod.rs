@@ -104,6 +104,7 @@ use crate::{
 pub use deposit::{Deposit, Deposited, deposit, deposit_from};
 pub use error::CustodyError;
 pub use evaluation::EvaluationError;
+pub(crate) use fetch::fetch_own;
 pub use fetch::{Fetch, Fetched, fetch, fetch_into};
 pub use job_messages::MessageError;
 pub use local_client::LocalCustodyClient;
@@ -306,7 +307,7 @@ impl Custody {
 
     /// Waits until all ceremonies that the node knew at its start have been read. `false` means
     /// that the services are ending.
-    async fn caught_up(&self) -> bool {
+    pub(crate) async fn caught_up(&self) -> bool {
         let mut results = self.0.ceremony_results.subscribe();
         tokio::select! {
             read = results.wait_for(|results| results.read) => read.is_ok(),

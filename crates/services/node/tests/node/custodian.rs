@@ -3,6 +3,7 @@
 use std::num::NonZeroUsize;
 use std::path::Path;
 
+use medveil_custodian::bundle::Contents;
 use medveil_custodian::{
     Custodian, DatasetSettings, Ledger as _, Place, Reader as _, Settings, Vault, VaultError,
 };
@@ -48,12 +49,12 @@ struct Registering(NodeLedger);
 impl Vault for Registering {
     fn keep(
         &self,
-        folder: &Path,
+        contents: Contents<'_>,
         label: Slug,
         version: u64,
         policy: Digest,
     ) -> Result<CustodyId, VaultError> {
-        assert!(folder.join("receipt.json").exists());
+        assert!(contents.folder.join("receipt.json").exists());
         let id = CustodyId::derive(self.0.chain(), self.0.organisation(), label);
         let kept = medveil_custodian::ledger::latest::<Registered>(&self.0, &id).unwrap();
         if kept.is_none_or(|kept| kept.version < version) {

@@ -13,6 +13,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
+use medveil_custodian::bundle::Contents;
 use medveil_custodian::{
     Custodian, CustodianError, Done, Interrupt, Interrupted, Ledger, LedgerError, Point, Reader,
     Tip, Vault, VaultError, audit, ledger::latest, openings_file,
@@ -228,7 +229,7 @@ struct Safe(Book);
 impl Vault for Safe {
     fn keep(
         &self,
-        folder: &Path,
+        contents: Contents<'_>,
         label: Slug,
         version: u64,
         policy: Digest,
@@ -237,7 +238,7 @@ impl Vault for Safe {
         if self.0.view.lock().unwrap().chance.percent(10) {
             return Err(VaultError("too few members answer".into()));
         }
-        assert!(folder.join("receipt.json").exists(), "a release is kept whole");
+        assert!(contents.folder.join("receipt.json").exists(), "a release is kept whole");
         let id = CustodyId::derive(self.0.chain(), self.0.organisation(), label);
         let kept = latest::<Custody>(&self.0, &id).map_err(not_now)?;
         if kept.is_some_and(|kept| kept.version >= version) {

@@ -9,6 +9,7 @@ use clap::Args;
 use medveil_api::Tls;
 use medveil_client::{Client, HttpLedger};
 use medveil_custodian::Reader as _;
+use medveil_custodian::bundle::Contents;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::{ChainId, CustodyId, Digest, Key, Slug};
 use medveil_node::clock;
@@ -189,6 +190,7 @@ impl Vault for Custody {
     fn deposit(&self, folder: &Path, label: Slug) -> Result<CustodyId, String> {
         let client = custody_client(&self.sign, &self.console).map_err(|it| it.to_string())?;
         let policy = Digest::of("medveil/vitals-policy/1", &[]);
-        deposit_folder(&client, &self.work, folder, label, 1, policy).map_err(|error| error.0)
+        let contents = Contents { folder, private: None };
+        deposit_folder(&client, &self.work, contents, label, 1, policy).map_err(|error| error.0)
     }
 }
