@@ -150,6 +150,18 @@ impl Visitor<'_> {
     }
 }
 
+impl Visited {
+    /// Completes what was found in one record that is a file of its own. It gets its `number` in
+    /// the dataset, and the name under which it was written, which both come later than its visit.
+    #[must_use]
+    pub fn of_file(mut self, number: u64, released_as: Option<String>) -> Visited {
+        let mut decisions = self.records.pop().map(|record| record.decisions).unwrap_or_default();
+        decisions.extend(released_as.map(Decision::ReleasedAs));
+        self.records.push(RecordDecisions { record: number, decisions });
+        self
+    }
+}
+
 impl VisitRules {
     fn reason(&self, field: &Field) -> Emptied {
         match field.duty {

@@ -21,6 +21,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
+use medveil_decisions::{FileAccount, Recorder};
 use medveil_deid_core::assess::Assessor;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::file_keys::FileKeys;
@@ -28,6 +29,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Invalid, builtin};
 use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_dicom::{Executor, Image, Terms, deidentify, spec};
+use medveil_scratch::SpillStore;
 
 const PYTHON: &str = r#"
 import io, sys, time, warnings, pydicom
@@ -114,9 +116,16 @@ fn clean(files: &[String], out: PathBuf) -> Result<u64, Box<dyn Error>> {
     // Binding a plan happens once in a run and not for each image. So the images are repeated.
     let images: Vec<Image> = images.iter().cycle().take(2000).cloned().collect();
     let executor = Executor::new(&plan, &study, job.memory)?;
-    let terms =
-        Terms { executor: &executor, suite: study.suite(), keys: &keys, invalid: Invalid::Redact };
-    let done = deidentify(&images, &out, &terms, &mut Assessor::new(spec()), &job)?;
+    let terms = Terms {
+        executor: &executor,
+        suite: study.suite(),
+        keys: &keys,
+        invalid: Invalid::Redact,
+        selected: None,
+    };
+    let recorder = Recorder::new(&study, SpillStore::temporary(job.memory));
+    let mut account = FileAccount::new(&recorder, "images");
+    let done = deidentify(&images, &out, &terms, &mut Assessor::new(spec()), &mut account, &job)?;
     std::fs::remove_dir_all(out)?;
     Ok(done.output.records)
 }

@@ -75,6 +75,43 @@ impl Addition {
         };
         Ok(Addition { tag, rule, source: source.map_err(ParameterError)? })
     }
+
+    /// Its text in an image. `all` are the plan's additions, and `released` gives the released
+    /// value of any other attribute.
+    pub fn text(&self, all: &[Addition], released: impl Fn(Tag) -> Option<String>) -> String {
+        let mut text = self.follow(all, released).unwrap_or_default();
+        let is_copy = matches!(self.source, Source::Attribute(_));
+        if is_copy && !fit(representation(self.tag), &mut text, true) {
+            text.clear();
+        }
+        text
+    }
+
+    /// Its element with this text.
+    pub fn element(&self, text: &str, set: &DataSet<'_>) -> Result<Vec<u8>, ImageError> {
+        let is_declared = text.is_ascii() || !set.text(CHARACTER_SET).is_empty();
+        let value = set.letters.write(text).filter(|_| is_declared);
+        let value = value.ok_or(ImageError::at(self.tag, Fault::Letters))?;
+        let mut element = Vec::new();
+        stamp::put(set.encoding, self.tag, representation(self.tag), &value, &mut element);
+        Ok(element)
+    }
+
+    /// Follows `from`, also through other additions. A cycle has no value.
+    fn follow(&self, all: &[Addition], released: impl Fn(Tag) -> Option<String>) -> Option<String> {
+        let mut addition = self;
+        for _ in all {
+            let from = match &addition.source {
+                Source::Text(text) => return Some(text.clone()),
+                Source::Attribute(from) => *from,
+            };
+            match all.iter().find(|other| other.tag == from) {
+                Some(other) => addition = other,
+                None => return released(from),
+            }
+        }
+        None
+    }
 }
 
 /// The additions to one image.
@@ -113,35 +150,14 @@ impl<'a> Pending<'a> {
 
     pub fn insert(self, set: &DataSet<'_>, out: &mut Output) -> Result<(), ImageError> {
         for (addition, &(at, ranges)) in self.additions.iter().zip(&self.positions).rev() {
-            let (tag, vr) = (addition.tag, representation(addition.tag));
-            let mut text = self.value(addition).unwrap_or_default().to_owned();
-            if matches!(addition.source, Source::Attribute(_)) && !fit(vr, &mut text, true) {
-                text.clear();
-            }
-            let is_declared = text.is_ascii() || !set.text(CHARACTER_SET).is_empty();
-            let value = set.letters.write(&text).filter(|_| is_declared);
-            let value = value.ok_or(ImageError::at(tag, Fault::Letters))?;
-            let mut element = Vec::new();
-            stamp::put(set.encoding, tag, vr, &value, &mut element);
+            let text = addition.text(self.additions, |from| {
+                self.released.iter().find(|(tag, _)| *tag == from).map(|(_, text)| text.clone())
+            });
+            let element = addition.element(&text, set)?;
             out.copied[ranges..].iter_mut().for_each(|(before, _)| *before += element.len());
             out.bytes.splice(at..at, element);
         }
         Ok(())
-    }
-
-    /// Follows `from`, also through other additions. A cycle has no value.
-    fn value(&self, mut addition: &'a Addition) -> Option<&str> {
-        for _ in self.additions {
-            let from = match &addition.source {
-                Source::Text(text) => return Some(text),
-                Source::Attribute(from) => *from,
-            };
-            if let Some((_, text)) = self.released.iter().find(|(tag, _)| *tag == from) {
-                return Some(text);
-            }
-            addition = self.additions.iter().find(|other| other.tag == from)?;
-        }
-        None
     }
 }
 

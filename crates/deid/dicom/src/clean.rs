@@ -5,31 +5,32 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use dicom_dictionary_std::tags::ENCAPSULATED_DOCUMENT;
-use medveil_deid_core::account::Amendments;
+use medveil_decisions::Rectangle;
+use medveil_decisions::Withheld as Excuse;
 use medveil_deid_core::flat::Sink;
-use medveil_deid_core::identity::PatientIndex;
-use medveil_deid_core::job::Counts;
 use medveil_deid_core::known_list::KnownList;
-use medveil_deid_core::plan::{Invalid, Plan};
+use medveil_deid_core::plan::Plan;
 use medveil_deid_core::refusers::Refusers;
 use medveil_deid_core::relabel::{Labeller, VisitLabels, is_waiting};
 use medveil_deid_core::study::{Record, Study};
 
+use crate::context::Context;
+use crate::cover::Cover;
+use crate::effects::RuleEffects;
 use crate::element::Element;
 use crate::facts::{CLASS, DataSet, STUDY, index};
 use crate::fault::{ImageError, PlanFault};
+use crate::fields::{Outlines, Treatment};
 use crate::input::Input;
 use crate::inspection::{Inspection, PixelCounts, Verdict};
 use crate::kept::KeptIdentifiers;
-use crate::part10::{Frame, deflate, inflate};
+use crate::part10::{Frame, deflate, inflate, released_name};
 use crate::people::{self, Person};
 use crate::pixels::{self, Withheld};
 use crate::recode::{self, Recoder};
 use crate::rules::Rules;
-use crate::stamp::Stamp;
+use crate::stamp::{PixelWork, Stamp};
 use crate::stream::{Deferred, Detached};
-use crate::tally::Tally;
 use crate::texts::Identifiers;
 use crate::walk::{Stop, Walk};
 use crate::{faces, flat, remarks};
@@ -38,14 +39,10 @@ use crate::{faces, flat, remarks};
 /// [`Scratch`].
 pub struct Executor {
     pub(crate) rules: Rules,
-    pub(crate) invalid: Invalid,
     list: Option<Arc<KnownList>>,
-    pub(crate) patients: Option<Arc<PatientIndex>>,
-    plan_rules: usize,
     pub(crate) recoder: Option<Recoder>,
     labeller: Option<Labeller>,
     refusers: Refusers,
-    amendments: Option<Arc<Amendments>>,
     sink: Option<Sink>,
     /// The maximum number of bytes that a compressed data set, or compressed pixels, may have.
     pub(crate) limit: usize,
@@ -62,7 +59,9 @@ pub struct Scratch {
     /// The number of values that each action was applied to.
     pub(crate) occurrences: Vec<u32>,
     pub(crate) value: String,
-    pub(crate) tally: Tally,
+    pub(crate) effects: RuleEffects,
+    /// The last image on both sides, if it is to be visited.
+    pub(crate) outlines: Option<Outlines>,
     pub(crate) inspection: Option<Inspection>,
 }
 
@@ -71,8 +70,8 @@ pub struct Scratch {
 pub enum Outcome {
     /// It is released.
     Released(Box<Released>),
-    /// A rule drops it.
-    Dropped,
+    /// It stays behind for a reason other than its pixels.
+    Dropped(Excuse),
     /// Its pixels may name somebody, and the text could not be covered.
     Withheld(Withheld),
 }
@@ -82,6 +81,8 @@ pub enum Outcome {
 pub struct Released {
     /// Its path in the release, made of its new UIDs: `STUDY/SERIES/INSTANCE.dcm`.
     pub name: String,
+    /// The areas that were covered in its frames.
+    pub covered: Vec<Rectangle>,
     head: Vec<u8>,
     set: Output,
     pub(crate) source: Vec<u8>,
@@ -138,12 +139,8 @@ impl Executor {
             lost_documents: AtomicU64::new(0),
             pixel_counts: Mutex::default(),
             rules: Rules::new(plan, study, false)?,
-            invalid: plan.head.invalid,
             list: study.known().cloned(),
-            patients: study.patients().cloned(),
-            plan_rules: plan.rules.len(),
             recoder: None,
-            amendments: None,
             labeller: None,
             refusers: study.refusers().clone(),
             sink: None,
@@ -191,19 +188,6 @@ impl Executor {
         self.sink = sink;
     }
 
-    /// Sets what compares the values of all later records before and after their labels.
-    pub fn set_amendments(&mut self, amendments: Arc<Amendments>) {
-        self.amendments = Some(amendments);
-    }
-
-    /// Shows a value that this rule released, and what its label has left of it.
-    pub(crate) fn amend(&self, rule: u16, before: &str, after: &str) {
-        if let Some(amendments) = &self.amendments {
-            let rule = usize::from(rule);
-            amendments.compare([(rule, before)], (!after.is_empty()).then_some((rule, after)));
-        }
-    }
-
     /// Sets the labels of the visits in all later images.
     pub fn set_labeller(&mut self, labeller: Labeller) {
         self.labeller = Some(labeller);
@@ -211,10 +195,7 @@ impl Executor {
 
     /// Creates the working memory for one thread.
     pub fn scratch(&self) -> Scratch {
-        let mut scratch = Scratch::default();
-        scratch.tally.rules = vec![Counts::default(); self.plan_rules];
-        scratch.tally.met = vec![false; self.plan_rules];
-        scratch
+        Scratch { effects: RuleEffects::new(self.rules.count), ..Scratch::default() }
     }
 
     /// Applies the plan to the bytes of one file. `scratch` must come from this executor.
@@ -239,10 +220,15 @@ impl Executor {
         scratch: &mut Scratch,
     ) -> Result<Outcome, ImageError> {
         let mut file = std::mem::take(&mut input.bytes);
+        scratch.outlines.iter_mut().for_each(Outlines::clear);
         let mut frame = Frame::of(&file)?;
-        if frame.is_deflated() {
-            file = inflate(&file[frame.start..], self.limit)?;
-            frame.start = 0;
+        let (head, set) = file.split_at(frame.start);
+        let unpacked = frame.is_deflated().then(|| inflate(set, self.limit)).transpose()?;
+        if let Some(outlines) = &mut scratch.outlines {
+            outlines.set_source(head, unpacked.as_deref().unwrap_or(set), frame.encoding);
+        }
+        if let Some(unpacked) = unpacked {
+            (file, frame.start) = (unpacked, 0);
         }
         let mut elements = std::mem::take(&mut scratch.elements);
         let done = self.clean(file, input.detached.as_ref(), frame, &mut elements, record, scratch);
@@ -262,36 +248,30 @@ impl Executor {
         index(&source, frame.start, frame.encoding, elements)?;
         let set = DataSet::new(&source, frame.encoding, elements)?;
         if pixels::is_directory(&set) {
-            scratch.tally.withheld += 1;
             return Ok(Outcome::Withheld(Withheld::Directory));
         }
-        if self.rules.selection.drops(&source, &set, &mut scratch.tally.met)? {
-            scratch.tally.dropped += 1;
-            return Ok(Outcome::Dropped);
+        if self.rules.selection.drops(&source, &set, &mut scratch.effects.has_selected)? {
+            return Ok(Outcome::Dropped(Excuse::Rule));
         }
-        if set.element(ENCAPSULATED_DOCUMENT).is_some() && !self.rules.keeps(ENCAPSULATED_DOCUMENT)
-        {
+        if self.rules.loses_document(&set) {
             self.lost_documents.fetch_add(1, Ordering::Relaxed);
-            scratch.tally.dropped += 1;
-            return Ok(Outcome::Dropped);
+            return Ok(Outcome::Dropped(Excuse::Rule));
         }
         if let Some(reason) = self.rules.claims.no_faces.then(|| faces::judge(&set)).flatten() {
-            scratch.tally.withheld += 1;
             return Ok(Outcome::Withheld(reason));
         }
         let pixels = detached.and_then(Detached::pixel_data);
         let (verdict, inspection) =
             self.rules.inspector.inspect(&set, &frame, pixels, record, self.limit);
-        let stamp = Stamp::new(&self.rules.claims, &inspection, frame.encoding, &set);
+        let Inspection { is_skipped, is_covered, .. } = inspection;
+        let stamp = Stamp::new(&self.rules.claims, PixelWork { is_skipped, is_covered }, &set);
         scratch.inspection = Some(inspection);
         let cover = match verdict {
             Verdict::Unchanged => None,
             Verdict::Rejected => {
-                scratch.tally.dropped += 1;
-                return Ok(Outcome::Dropped);
+                return Ok(Outcome::Dropped(Excuse::Rule));
             }
             Verdict::Withheld(reason) => {
-                scratch.tally.withheld += 1;
                 return Ok(Outcome::Withheld(reason));
             }
             Verdict::Covered(cover) => {
@@ -300,7 +280,6 @@ impl Executor {
                 Some(*cover)
             }
         };
-        let covered = cover.is_some();
         if !self.rules.keeps_unknown() {
             let fragments = remarks::fragments(&DataSet::new(&source, frame.encoding, elements)?);
             remarks::blank(&mut source, &fragments);
@@ -312,25 +291,21 @@ impl Executor {
         if self.rules.actions.iter().any(|action| action.transform.asks_who()) {
             record.tell(|| named.clone());
         }
-        let mention = self.patients.as_ref().and_then(|_| crate::identity::mention(&set));
-        let canonical = self.patients.as_ref().zip(mention.as_ref());
-        let canonical = canonical.map(|(index, mention)| index.subject(mention).to_owned());
-        let (subject, raw) = (canonical.clone().unwrap_or_else(|| set.subject()), people::of(&set));
-        if self.refusers.contains(&subject) || is_waiting(self.labeller.as_ref(), &subject) {
-            scratch.tally.dropped += 1;
-            return Ok(Outcome::Dropped);
+        let (patient, raw) = (self.rules.patient(&set), people::of(&set));
+        let subject = patient.subject.as_str();
+        if let Some(excuse) = self.holds_back(subject) {
+            return Ok(Outcome::Dropped(excuse));
         }
         let visit = set.text(STUDY);
-        let keys = [subject.as_str(), visit.as_str()];
+        let keys = [subject, visit.as_str()];
         let mut walk = Walk {
             labels: self.labeller.as_ref().map(|labeller| VisitLabels { labeller, keys }),
             facts: Vec::new(),
             executor: self,
-            source: &source,
+            context: Context::new(&self.rules, &source),
             record,
             scratch,
-            subject: subject.clone(),
-            mention,
+            patient: &patient,
             identifiers: Identifiers::new(
                 &set,
                 &self.rules,
@@ -338,48 +313,59 @@ impl Executor {
                 self.list.as_deref().map(KnownList::known),
             ),
             out: Output::default(),
-            path: Vec::new(),
-            in_content: false,
-            covered,
             released: Default::default(),
         };
         match walk.outermost(&set, stamp) {
             Ok(()) => {}
             Err(Stop::Dropped) => {
-                scratch.tally.dropped += 1;
-                return Ok(Outcome::Dropped);
+                return Ok(Outcome::Dropped(Excuse::Rule));
             }
             Err(Stop::Fault(error)) => return Err(error),
         }
-        let Walk { mut out, facts, released: [instance, study, series], .. } = walk;
-        let name = place_of(&study, &series, &instance);
-        let head = frame.write(&set.text(CLASS), &instance)?;
+        let Walk { mut out, facts, released, .. } = walk;
+        let (name, [.., instance]) = (released_name(&released), &released);
+        let head = frame.write(&set.text(CLASS), instance)?;
         let mut dated = self.rules.is_recoded.then(|| flat::study_date(&facts));
         if let Some(recoder) = &self.recoder {
-            for (tag, vr, [before, after]) in
-                recode::patient(&set, &subject, &mut out, recoder, &mut dated)?
-            {
-                self.amend(self.rules.decide(tag, vr, &[]).rule, &before, &after);
-            }
+            recode::patient(&set, subject, &mut out, recoder, &mut dated)?;
         }
         if let Some(sink) = &self.sink {
             sink(&flat::rows(&set, keys, &out.bytes, &facts));
         }
         self.kept.observe(&set, &out.bytes, frame.encoding);
         let person = Person {
-            id: canonical.unwrap_or_else(|| set.text(crate::facts::PATIENT_ID)),
+            id: match patient.mention {
+                Some(_) => subject.to_owned(),
+                None => set.text(crate::facts::PATIENT_ID),
+            },
             raw,
             released: people::with_first_age(people::in_bytes(&out.bytes, frame.encoding), dated),
         };
+        if let Some(outlines) = &mut scratch.outlines {
+            let treatment = Treatment::of(cover.as_ref().map(|cover| &cover.frames));
+            outlines.set_released(&head, out.parts(&source), frame.encoding, treatment);
+        }
+        let covered = cover.as_ref().map(Cover::rectangles).unwrap_or_default();
         let deferred =
             detached.and_then(|pixels| pixels.defer(&set, cover, !self.rules.keeps_unknown()));
         if frame.is_deflated() {
             let bytes = deflate(out.parts(&source))?;
             (out, source) = (Output { bytes, copied: Vec::new() }, Vec::new());
         }
-        scratch.tally.written += 1;
-        scratch.tally.spend(self.cost(&scratch.occurrences));
-        Ok(Outcome::Released(Box::new(Released { name, head, set: out, source, deferred, person })))
+        scratch.effects.spend(self.cost(&scratch.occurrences));
+        let released = Released { name, covered, head, set: out, source, deferred, person };
+        Ok(Outcome::Released(Box::new(released)))
+    }
+
+    /// The reason why no image of a patient leaves, if there is one.
+    fn holds_back(&self, patient: &str) -> Option<Excuse> {
+        if self.refusers.has_withdrawn(patient) {
+            Some(Excuse::Withdrawn)
+        } else if self.refusers.is_dropped(patient) {
+            Some(Excuse::Followed)
+        } else {
+            is_waiting(self.labeller.as_ref(), patient).then_some(Excuse::Waiting)
+        }
     }
 
     /// The privacy loss of an image in which each action has changed this many values.
@@ -395,16 +381,4 @@ impl Executor {
             },
         )
     }
-}
-
-/// The path of an image in a release. The old file name is not used, since file names often contain
-/// patients' names.
-fn place_of(study: &str, series: &str, instance: &str) -> String {
-    let part = |uid: &str| {
-        let is_uid = !uid.is_empty()
-            && uid.len() <= 64
-            && uid.bytes().all(|b| b.is_ascii_digit() || b == b'.');
-        if is_uid && !uid.starts_with('.') { uid.to_owned() } else { "0".to_owned() }
-    };
-    format!("{}/{}/{}.dcm", part(study), part(series), part(instance))
 }

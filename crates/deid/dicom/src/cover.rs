@@ -4,6 +4,8 @@ use std::io;
 use std::ops::Range;
 
 use dicom_core::{Tag, VR};
+use dicom_dictionary_std::tags;
+use medveil_decisions::Rectangle;
 use medveil_textspot::Area;
 
 use crate::element::{Element, Encoding};
@@ -14,8 +16,11 @@ use crate::picture::{PHOTOMETRIC, PLANAR};
 use crate::pixels::PIXELS;
 use crate::store::{Sink, Store};
 
-/// A small copy of the image, in which the same text can be read.
-const ICON: Tag = Tag(0x0088, 0x0200);
+/// Whether a covered image loses an element: a small copy of it, in which the same text can be
+/// read, or the offsets of its compressed frames (PS3.3, C.7.6.3).
+pub(crate) fn goes_with_cover(tag: Tag) -> bool {
+    matches!(tag, tags::ICON_IMAGE_SEQUENCE | Tag(0x7fe0, 1..=3))
+}
 
 /// The areas of an image that must be covered.
 #[derive(Debug)]
@@ -26,6 +31,17 @@ pub(crate) struct Cover {
 }
 
 impl Cover {
+    /// The areas, as a decision states them.
+    pub fn rectangles(&self) -> Vec<Rectangle> {
+        let rectangles = self.areas.iter().map(|(columns, rows)| Rectangle {
+            left: columns.start as u32,
+            top: rows.start as u32,
+            width: columns.len() as u32,
+            height: rows.len() as u32,
+        });
+        rectangles.collect()
+    }
+
     /// Returns the data set of the covered image, and updates `frame` to describe it. If the pixels
     /// are detached, their placeholder stays.
     pub fn rewrite(
@@ -47,8 +63,7 @@ impl Cover {
             match element.tag {
                 PHOTOMETRIC if is_decoded => replace(VR::CS, self.frames.photometric.as_bytes())?,
                 PLANAR if is_decoded => replace(VR::US, &[0, 0])?,
-                // The offsets of the compressed frames (PS3.3, C.7.6.3).
-                ICON | Tag(0x7fe0, 1..=3) => {}
+                tag if goes_with_cover(tag) => {}
                 PIXELS if !is_detached => {
                     let mut sink = |bytes: &[u8]| io::Write::write_all(&mut out, bytes);
                     let written = self.write(Store::Memory(source), element.start..*end, &mut sink);
@@ -57,10 +72,7 @@ impl Cover {
                 _ => out.extend_from_slice(&source[element.start..*end]),
             }
         }
-        if !frame.is_native() {
-            *frame = Frame::plain();
-        }
-        frame.start = 0;
+        *frame = frame.covered();
         Ok(out)
     }
 

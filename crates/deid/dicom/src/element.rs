@@ -144,6 +144,11 @@ impl Encoding {
         Ok(Element { tag, vr, start, value, end, inner })
     }
 
+    /// The value of the last element, which begins at `start`; empty if there is none.
+    pub fn value_at(self, bytes: &[u8], start: usize) -> &[u8] {
+        self.element(bytes, start, bytes.len()).map_or(&[][..], |element| &bytes[element.value..])
+    }
+
     /// The offset after an element, whatever it contains.
     pub fn end_of(
         self,

@@ -93,13 +93,24 @@ fn is_head_part(set: &DataSet<'_>) -> bool {
     HEAD_WORDS.split(' ').any(|term| term == part)
 }
 
+/// Whether an object says that its patient can be recognised in it.
+pub(crate) fn is_declared(set: &DataSet<'_>) -> bool {
+    set.text(FEATURES).to_uppercase() == "YES"
+}
+
+/// Whether an object may show a face at all: it says so, or it has a shape and does not deny it.
+pub(crate) fn is_possible(set: &DataSet<'_>) -> bool {
+    let has_shape = SHAPES.into_iter().any(|tag| set.element(tag).is_some());
+    is_declared(set) || has_shape && set.text(FEATURES).to_uppercase() != "NO"
+}
+
 /// The reason to withhold an object; `None` if it is known to show no face.
 pub(crate) fn judge(set: &DataSet<'_>) -> Option<Withheld> {
-    match set.text(FEATURES).to_uppercase().as_str() {
-        "YES" => return Some(Withheld::Recognizable),
-        "NO" => return None,
-        _ if !SHAPES.into_iter().any(|tag| set.element(tag).is_some()) => return None,
-        _ => {}
+    if !is_possible(set) {
+        return None;
+    }
+    if is_declared(set) {
+        return Some(Withheld::Recognizable);
     }
     let (class, modality) = (set.text(CLASS), set.text(MODALITY));
     let is_of = |root: &str| {

@@ -8,17 +8,21 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Condvar, Mutex, PoisonError};
 
+use medveil_decisions::{Decision, FileAccount, Visited, Visitor, Withheld as Excuse};
 use medveil_deid_core::assess::{Assessor, Part};
 use medveil_deid_core::file_keys::FileKeys;
-use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::Invalid;
-use medveil_deid_core::study::{Prf, Suite};
+use medveil_deid_core::record_set::RecordSet;
+use medveil_deid_core::study::{Prf, Record, Suite};
 use medveil_scratch::Content;
 
 use crate::clean::{Executor, Outcome, Released, Scratch};
-use crate::fault::{FilesError, ImageError};
+use crate::effects::RuleEffects;
+use crate::fault::{Fault, FilesError, ImageError};
+use crate::fields::{ImageFields, Outlines};
 use crate::input::{Input, leaf_in_pieces};
 use crate::inspection::Inspection;
 use crate::leaves::leaves;
@@ -26,7 +30,6 @@ use crate::people::spec;
 use crate::pixels::Withheld;
 use crate::store::Store;
 use crate::stream::Detached;
-use crate::tally::Tally;
 
 /// The format, for receipts and reports.
 pub const FORMAT: &str = "dicom";
@@ -65,19 +68,7 @@ pub struct Done {
     pub origins: Vec<u64>,
     /// The withheld images, by their names in the inputs. This list is only for the steward.
     pub withheld: Vec<(String, Reason)>,
-    /// The counts of the changes.
-    pub tally: Tally,
-}
-
-impl Done {
-    /// The changes of each rule of the plan; `None` stands for the Basic Profile and its options.
-    pub fn rule_counts(&self) -> Vec<(Option<usize>, Counts)> {
-        let met =
-            self.tally.rules.iter().enumerate().filter(|(_, counts)| **counts != Counts::default());
-        let mut all: Vec<_> = met.map(|(rule, counts)| (Some(rule), *counts)).collect();
-        all.push((None, self.tally.profile));
-        all
-    }
+    pub effects: RuleEffects,
 }
 
 /// The settings of a run.
@@ -90,10 +81,17 @@ pub struct Terms<'a> {
     pub keys: &'a FileKeys,
     /// The treatment of files that cannot be read.
     pub invalid: Invalid,
+    /// The numbers of the images in their dataset, if they are only a part of it.
+    pub selected: Option<&'a RecordSet>,
+}
+
+/// The number under which the decisions about the image with this index are recorded.
+pub fn record_number(selected: Option<&RecordSet>, index: u64) -> u64 {
+    selected.and_then(|numbers| numbers.get(index)).unwrap_or(index)
 }
 
 /// Applies a plan to images, and writes them below `folder`. The demographics of their patients are
-/// added to `patients`, whose spec is [`spec`].
+/// added to `patients`, whose spec is [`spec`]. The `account` gets their counts and decisions.
 ///
 /// # Errors
 /// The first fault in the order of the images. The output is then incomplete, and the caller must
@@ -103,9 +101,10 @@ pub fn deidentify(
     folder: &Path,
     terms: &Terms<'_>,
     patients: &mut Assessor,
+    account: &mut FileAccount<'_>,
     job: &Job<'_>,
 ) -> Result<Done, FilesError> {
-    run(images, Some(folder), terms, patients, job)
+    run(images, Some((folder, account)), terms, patients, job)
 }
 
 /// Applies a plan to images and writes nothing, so that a [`Recoder`](crate::Recoder) sees the
@@ -119,12 +118,13 @@ pub fn dry_run(images: &[Image], terms: &Terms<'_>, job: &Job<'_>) -> Result<(),
 
 fn run(
     images: &[Image],
-    folder: Option<&Path>,
+    mut release: Option<(&Path, &mut FileAccount<'_>)>,
     terms: &Terms<'_>,
     patients: &mut Assessor,
     job: &Job<'_>,
 ) -> Result<Done, FilesError> {
-    let scratches: Mutex<Vec<Scratch>> = Mutex::default();
+    let visitors = release.as_ref().map(|(_, account)| account.visitors());
+    let workers: Mutex<Vec<Worker<'_>>> = Mutex::default();
     let (spec, budget) = (spec(), Budget::new(job.memory));
     let mut tree = Builder::new(terms.suite);
     let (mut bytes_in, mut written, mut withheld) = (0, BTreeMap::new(), Vec::new());
@@ -144,18 +144,24 @@ fn run(
         let parts: Vec<_> = files.iter().map(|(file, _)| vec![file.bytes.as_slice()]).collect();
         let inputs = leaves(&terms.keys.input_leaves, &parts);
         // A panicking thread ends the whole run, so the lock is never poisoned here.
-        let spare = scratches.lock().ok().and_then(|mut all| all.pop());
-        let mut scratch = spare.unwrap_or_else(|| terms.executor.scratch());
+        let spare = workers.lock().ok().and_then(|mut all| all.pop());
+        let mut worker = spare.unwrap_or_else(|| {
+            let rules = &terms.executor.rules;
+            let visitor =
+                visitors.as_ref().map(|make| make(Box::new(ImageFields::counting(rules))));
+            Worker::new(terms.executor, visitor)
+        });
         let mut cleaned = Vec::new();
         for ((at, (mut file, streamed)), leaf) in batch.zip(files).zip(inputs) {
             let (input, output) = (streamed.unwrap_or(leaf), Hash::default());
             let record = terms.keys.noise.record(at as u64, input);
-            let outcome = terms.executor.apply(&mut file, &record, &mut scratch);
-            let (Input { detached, .. }, inspection) = (file, scratch.inspection.take());
-            cleaned.push(Cleaned { at, input, output, outcome, detached, inspection });
+            let outcome = terms.executor.apply(&mut file, &record, &mut worker.scratch);
+            let (outcome, visited) = worker.visit(outcome, &record);
+            let (Input { detached, .. }, inspection) = (file, worker.scratch.inspection.take());
+            cleaned.push(Cleaned { at, input, output, outcome, detached, inspection, visited });
         }
-        if let Ok(mut all) = scratches.lock() {
-            all.push(scratch);
+        if let Ok(mut all) = workers.lock() {
+            all.push(worker);
         }
         let released = cleaned.iter_mut().filter_map(|it| match &it.outcome {
             Ok(Outcome::Released(released)) => Some((&mut it.output, released.parts())),
@@ -168,7 +174,8 @@ fn run(
         // A fault takes the same way as a result, so that threads that wait for memory learn of it.
         Ok((cleaned, unread))
     };
-    let mut finish = |Cleaned { at, input, output, outcome, detached, inspection }| {
+    let mut finish = |cleaned: Cleaned<'_>| {
+        let Cleaned { at, input, output, outcome, detached, inspection, visited } = cleaned;
         // An interrupted inspection must not pass for a result.
         job.check().map_err(|_| FilesError::Interrupted)?;
         let image: &Image = &images[at];
@@ -178,22 +185,24 @@ fn run(
         if let Some(inspection) = inspection {
             inspector.record(inspection, &image.name, outcome.as_ref().ok(), &mut pixel_counts);
         }
+        let mut released_as = None;
         match outcome {
             Ok(Outcome::Released(released)) => {
                 let mut part = Part::new(&spec);
                 released.person.observe(at as u64, &mut part);
                 patients.absorb(part);
-                if let Some(folder) = folder {
+                if let Some((folder, _)) = &release {
                     let name = free_name(&released.name, &written);
                     let key = &terms.keys.output_leaves;
                     let done = write(&released, detached.as_ref(), key, &folder.join(&name));
                     job.check().map_err(|_| FilesError::Interrupted)?;
                     let (size, streamed) = done.map_err(FilesError::Write)?;
+                    released_as = Some(name.clone());
                     written.insert(name, (streamed.unwrap_or(output), size, at as u64));
                 }
                 buffers.give(released.source);
             }
-            Ok(Outcome::Dropped) => {}
+            Ok(Outcome::Dropped(_)) => {}
             Ok(Outcome::Withheld(reason)) => {
                 withheld.push((image.name.clone(), Reason::Pixels(reason)));
             }
@@ -201,6 +210,9 @@ fn run(
                 withheld.push((image.name.clone(), Reason::Fault(error)));
             }
             Err(error) => return Err(FilesError::Image { file: image.name.clone(), error }),
+        }
+        if let Some((_, account)) = &mut release {
+            account.add(visited.of_file(record_number(terms.selected, at as u64), released_as));
         }
         budget.give(image.size, false);
         Ok(())
@@ -220,9 +232,9 @@ fn run(
         },
     )?;
     *terms.executor.pixel_counts.lock().unwrap_or_else(PoisonError::into_inner) = pixel_counts;
-    let mut tally = Tally::default();
-    for scratch in scratches.into_inner().unwrap_or_default() {
-        tally.add(&scratch.tally);
+    let mut effects = RuleEffects::new(terms.executor.rules.count);
+    for worker in workers.into_inner().unwrap_or_default() {
+        effects.add(&worker.scratch.effects);
     }
     let input = Side::new(&tree, images.len() as u64, bytes_in);
     // The images are in the order of their new names, which does not reveal the order of the input.
@@ -231,7 +243,7 @@ fn run(
     let output = Side::new(&tree, tree.count(), written.values().map(|(_, size, _)| size).sum());
     let dropped = input.records - output.records;
     let origins = written.values().map(|(.., at)| *at).collect();
-    Ok(Done { input, output, dropped, origins, withheld, tally })
+    Ok(Done { input, output, dropped, origins, withheld, effects })
 }
 
 /// The Merkle root of images in the order of their names, with leaves under `key`.
@@ -262,6 +274,55 @@ struct Cleaned<'a> {
     outcome: Result<Outcome, ImageError>,
     detached: Option<Detached<'a>>,
     inspection: Option<Inspection>,
+    visited: Visited,
+}
+
+/// The memory of one thread.
+struct Worker<'a> {
+    scratch: Scratch,
+    /// A dry run has none.
+    visitor: Option<Visitor<'a>>,
+}
+
+impl<'a> Worker<'a> {
+    fn new(executor: &Executor, visitor: Option<Visitor<'a>>) -> Worker<'a> {
+        let mut scratch = executor.scratch();
+        scratch.outlines = visitor.is_some().then(Outlines::default);
+        Worker { scratch, visitor }
+    }
+
+    /// Shows the last image to the visitor.
+    fn visit(
+        &mut self,
+        mut outcome: Result<Outcome, ImageError>,
+        record: &Record<'_>,
+    ) -> (Result<Outcome, ImageError>, Visited) {
+        let (Some(visitor), Some(outlines)) = (&mut self.visitor, &self.scratch.outlines) else {
+            return (outcome, Visited::default());
+        };
+        if let Ok(Outcome::Released(image)) = &mut outcome {
+            let areas = std::mem::take(&mut image.covered);
+            let decisions = Vec::from_iter((!areas.is_empty()).then_some(Decision::Covered(areas)));
+            // An image that cannot be accounted for could not be checked either.
+            if visitor
+                .released(record, [outlines.source(), outlines.released()], decisions)
+                .is_err()
+            {
+                outcome = Err(Fault::Structure.into());
+            }
+        }
+
+        let excuse = match &outcome {
+            Ok(Outcome::Released(_)) => None,
+            Ok(Outcome::Dropped(excuse)) => Some(*excuse),
+            Ok(Outcome::Withheld(Withheld::Directory)) | Err(_) => Some(Excuse::Unusable),
+            Ok(Outcome::Withheld(_)) => Some(Excuse::Pixels),
+        };
+        if let Some(excuse) = excuse {
+            visitor.withheld(record, outlines.source(), excuse);
+        }
+        (outcome, visitor.take())
+    }
 }
 
 /// The images that a thread takes at once. Large images go in pairs, to be hashed side by side, if

@@ -118,7 +118,7 @@ impl Inspector {
         record: &Record<'_>,
         limit: usize,
     ) -> (Verdict, Inspection) {
-        let id = ImageId::new(&self.ids.tag(&[record.leaf()]));
+        let id = self.image_id(record);
         let has_pixels = PIXEL_TAGS.iter().any(|tag| set.element(*tag).is_some());
         let face = self.withholds_faces.then(|| faces::suspect(set)).flatten();
         let series = face.map(|_| self.series_id(set, record));
@@ -163,6 +163,43 @@ impl Inspector {
         };
         inspection.is_covered = matches!(verdict, Verdict::Covered(_));
         (verdict, inspection)
+    }
+
+    /// The areas that the plan covers in an image.
+    pub fn masks_for(&self, set: &DataSet<'_>) -> Vec<Area> {
+        let masks = self.masks.iter().filter(|mask| mask.matches(set));
+        masks.flat_map(|mask| mask.areas.iter().cloned()).collect()
+    }
+
+    /// Whether the steward has rejected an image, and whether its series.
+    pub fn rejections(&self, set: &DataSet<'_>, record: &Record<'_>) -> [bool; 2] {
+        [self.image_id(record), self.series_id(set, record)]
+            .map(|id| self.decisions.get(&id) == Some(&ImageDecision::Reject))
+    }
+
+    /// Whether an image says that it has text, and the plan then forbids to leave it unchanged.
+    pub fn forbids_annotated(&self, set: &DataSet<'_>, record: &Record<'_>) -> bool {
+        self.searches
+            && set.text(BURNED_IN) == "YES"
+            && self.decisions.get(&self.image_id(record)) != Some(&ImageDecision::Keep)
+    }
+
+    /// Whether an object says that it shows a face, and still awaits the steward's answer.
+    pub fn forbids_face(&self, set: &DataSet<'_>, record: &Record<'_>) -> bool {
+        self.withholds_faces
+            && faces::is_declared(set)
+            && !self.decisions.contains_key(&self.series_id(set, record))
+    }
+
+    /// Whether the plan has an object judged by what it shows.
+    pub fn judges(&self, set: &DataSet<'_>, record: &Record<'_>) -> bool {
+        let has_pixels = PIXEL_TAGS.iter().any(|tag| set.element(*tag).is_some());
+        has_pixels && (self.searches || self.decisions.contains_key(&self.image_id(record)))
+            || self.withholds_faces && faces::is_possible(set)
+    }
+
+    fn image_id(&self, record: &Record<'_>) -> ImageId {
+        ImageId::new(&self.ids.tag(&[record.leaf()]))
     }
 
     /// An image without a series stands for itself.

@@ -24,9 +24,12 @@
 //! | `part10`, `element`, `letters` | the file header; the elements of a data set; character sets |
 //! | `facts`, `people` | facts about an image, such as its kind; its patient |
 //! | [`profile`], `rules`, `place` | the treatment of each attribute |
+//! | `context`, `blocks`, `actions` | that of an element in its place; private blocks; values |
+//! | [`fields`] | an image and its release as fields, to count and to check them |
 //! | `clean`, `walk` | the steps for one image; the new data set |
 //! | `spelling`, `stamp` | formats of values; the declaration of de-identification |
-//! | `texts`, `overlays`, `remarks` | identifiers in texts that stay; overlays; comments in JPEG |
+//! | `own`, `texts` | the image's own identifiers in texts that stay; any others |
+//! | `overlays`, `remarks` | overlays; comments in JPEG |
 //! | `pixels`, `inspection`, `cover` | burnt-in text: its likelihood; the verdict; covering it |
 //! | `picture`, `grey`, `preview` | a frame's layout; its grey planes; its thumbnail |
 //! | `input`, `stream`, `store` | reading a file; pixels that stay in it; access to them |
@@ -38,19 +41,24 @@
 //! | `devices` | areas into which known devices write who the patient is |
 //! | `survey`, `reading` | the kinds of identifiers in images; single values |
 //! | `exchange` | the UIDs of a file and the contents of a DICOMDIR, without reading pixels |
-//! | `tally`, `fault` | the counts of a run; errors |
+//! | `effects`, `fault` | unreadable values and privacy loss; errors |
 
+mod actions;
 mod added;
+mod blocks;
 mod clean;
 mod content;
+mod context;
 mod cover;
 mod dates;
 mod devices;
+mod effects;
 mod element;
 pub mod exchange;
 mod faces;
 mod facts;
 mod fault;
+pub mod fields;
 mod files;
 mod flat;
 mod grey;
@@ -64,6 +72,7 @@ mod kept;
 mod leaves;
 mod letters;
 mod overlays;
+mod own;
 mod packed;
 mod part10;
 mod people;
@@ -82,15 +91,15 @@ mod stamp;
 mod store;
 mod stream;
 mod survey;
-mod tally;
 mod terms;
 mod texts;
 mod vendor;
 mod walk;
 
 pub use clean::{Executor, Outcome, Released, Scratch};
+pub use effects::RuleEffects;
 pub use fault::{Fault, FilesError, ImageError, PlanFault, RuleFault};
-pub use files::{Done, FORMAT, Image, Reason, Terms, deidentify, dry_run, hash};
+pub use files::{Done, FORMAT, Image, Reason, Terms, deidentify, dry_run, hash, record_number};
 pub use identity::link;
 pub use inspection::PixelCounts;
 pub use part10::is_image;
@@ -101,4 +110,3 @@ pub use reading::read_patient;
 pub use reading::{attributes, patient, people_in};
 pub use recode::{Recoder, recoded_attributes};
 pub use survey::{find_damaged, scan, scan_checked};
-pub use tally::Tally;

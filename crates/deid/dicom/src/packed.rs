@@ -122,13 +122,7 @@ impl Frames {
         if shape.frame_size() > limit {
             return Err(Failure::Unread);
         }
-        let photometric = match (Codec::for_syntax(&frame.syntax), said.as_str()) {
-            (Some(Codec::Baseline), _) if shape.samples == 3 => "RGB",
-            (Some(Codec::Jpeg2000), "YBR_RCT" | "YBR_ICT") => "RGB",
-            // Decoded frames have all colours of each pixel.
-            (_, "YBR_FULL_422") => "YBR_FULL",
-            (_, other) => other,
-        };
+        let photometric = decoded_photometric(&frame.syntax, &said, shape.samples);
         shape.planar &= matches!(layout, Layout::Native { .. });
         shape.is_ybr = photometric.starts_with("YBR");
         let palette = Palette::read(set).filter(|_| shape.samples == 1 && !shape.is_signed);
@@ -206,6 +200,17 @@ impl Layout {
             Codec::for_syntax(syntax).filter(|codec| declared.width <= codec.widest_sample())?;
         let frames = group_fragments(pixels, declared.frames)?;
         Some(Layout::Encapsulated { codec, declared, frames })
+    }
+}
+
+/// The Photometric Interpretation of decoded frames, where the image has `said` this one.
+pub(crate) fn decoded_photometric<'a>(syntax: &str, said: &'a str, samples: usize) -> &'a str {
+    match (Codec::for_syntax(syntax), said) {
+        (Some(Codec::Baseline), _) if samples == 3 => "RGB",
+        (Some(Codec::Jpeg2000), "YBR_RCT" | "YBR_ICT") => "RGB",
+        // Decoded frames have all colours of each pixel.
+        (_, "YBR_FULL_422") => "YBR_FULL",
+        (_, other) => other,
     }
 }
 

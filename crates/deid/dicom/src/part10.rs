@@ -8,6 +8,7 @@ use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 
 use crate::element::{Encoding, IMPLICIT};
+use crate::facts::{INSTANCE, SERIES, STUDY};
 use crate::fault::{Fault, ImageError};
 
 const EXPLICIT: Encoding = Encoding { explicit: true, big: false };
@@ -65,6 +66,11 @@ impl Frame {
         Frame { start: 0, encoding: EXPLICIT, syntax: EXPLICIT_LITTLE.to_owned() }
     }
 
+    /// The frame of an image whose pixels were covered. They are written uncompressed.
+    pub fn covered(&self) -> Frame {
+        if self.is_native() { Frame { start: 0, ..self.clone() } } else { Frame::plain() }
+    }
+
     /// Whether the data set is compressed as a whole.
     pub fn is_deflated(&self) -> bool {
         DEFLATED.contains(&self.syntax.as_str())
@@ -95,6 +101,21 @@ impl Frame {
         out.append(&mut group);
         Ok(out)
     }
+}
+
+/// The UIDs that name a released file.
+pub(crate) const NAMING_UIDS: [Tag; 3] = [STUDY, SERIES, INSTANCE];
+
+/// The path of an image in a release, from the new values of [`NAMING_UIDS`]. The old file name is
+/// not used, since file names often contain patients' names.
+pub(crate) fn released_name(uids: &[String; 3]) -> String {
+    format!("{}.dcm", uids.each_ref().map(|uid| name_part(uid)).join("/"))
+}
+
+fn name_part(uid: &str) -> &str {
+    let is_uid = (1..=64).contains(&uid.len())
+        && uid.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+    if is_uid && !uid.starts_with('.') { uid } else { "0" }
 }
 
 /// The identifier of this implementation: a UUID of its own.
@@ -138,10 +159,16 @@ pub(crate) fn text_of(value: &[u8]) -> String {
 
 /// Unpacks a data set, up to `most` bytes.
 pub(crate) fn inflate(packed: &[u8], most: usize) -> Result<Vec<u8>, Fault> {
-    let mut bytes = Vec::new();
-    let limit = most as u64 + 1;
-    DeflateDecoder::new(packed).take(limit).read_to_end(&mut bytes).map_err(|_| Fault::Deflated)?;
-    if bytes.len() > most { Err(Fault::Deflated) } else { Ok(bytes) }
+    inflate_with_rest(packed, most).map(|(bytes, _)| bytes)
+}
+
+/// Likewise, and returns the bytes after the compressed stream too.
+pub(crate) fn inflate_with_rest(packed: &[u8], most: usize) -> Result<(Vec<u8>, &[u8]), Fault> {
+    let (mut bytes, mut decoder) = (Vec::new(), DeflateDecoder::new(packed));
+    let limit = (most as u64).saturating_add(1);
+    decoder.by_ref().take(limit).read_to_end(&mut bytes).map_err(|_| Fault::Deflated)?;
+    let rest = packed.get(decoder.total_in() as usize..).unwrap_or_default();
+    if bytes.len() > most { Err(Fault::Deflated) } else { Ok((bytes, rest)) }
 }
 
 /// Packs a data set. The same bytes always give the same result.

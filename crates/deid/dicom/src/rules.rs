@@ -5,19 +5,23 @@
 
 mod selection;
 
+use std::sync::Arc;
+
 use dicom_core::{Tag, VR};
 use dicom_dictionary_std::tags;
 use foldhash::{HashMap, HashMapExt};
-use medveil_deid_core::action::{Action, Change, Effect, METHODS, Reads, Site, Transform};
+use medveil_deid_core::action::{Action, Change, Effect, METHODS, Reads, Refusal, Site, Transform};
+use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::loss::Loss;
-use medveil_deid_core::plan::{Clean, Images, Match, Plan, Retain};
+use medveil_deid_core::plan::{Clean, Images, Invalid, Match, Plan, Retain};
 use medveil_deid_core::study::Study;
 
 use self::selection::Selection;
 use crate::added::Addition;
 use crate::dates;
 use crate::element::{is_known, representation};
+use crate::facts::DataSet;
 use crate::fault::{PlanFault, RuleFault};
 use crate::inspection::Inspector;
 use crate::pixels::PIXELS;
@@ -55,6 +59,13 @@ pub(crate) enum Fate {
     Rebuild(Header),
 }
 
+impl Fate {
+    /// Whether the value may leave unchanged.
+    pub fn keeps(self) -> bool {
+        matches!(self, Fate::Keep | Fate::Clean)
+    }
+}
+
 /// The treatment of an attribute, and the rule of the plan that decides it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Decision {
@@ -64,11 +75,18 @@ pub(crate) struct Decision {
     pub rule: u16,
 }
 
+impl Decision {
+    /// The number of the rule; `None` for the profile.
+    pub fn rule(self) -> Option<u16> {
+        (self.rule != NO_RULE).then_some(self.rule)
+    }
+}
+
 /// Stands for no rule.
 pub(crate) const NO_RULE: u16 = u16::MAX;
 
 /// The treatment of unknown attributes: they are not released.
-const GONE: Decision = Decision { fate: Fate::Remove, form: Form::Gone, rule: NO_RULE };
+pub(crate) const GONE: Decision = Decision { fate: Fate::Remove, form: Form::Gone, rule: NO_RULE };
 
 /// An action bound to the study and a kind.
 pub(crate) struct Prepared {
@@ -80,6 +98,8 @@ pub(crate) struct Prepared {
     pub cleans_text: bool,
     /// Whether the action writes tokens, which may be cut to the length of their place.
     pub is_token: bool,
+    /// Whether a value may make it drop the image.
+    pub may_drop: bool,
     /// The privacy loss that its noise causes for one value: in millionths of epsilon, and delta in
     /// units of `10^-12`.
     pub cost: (u64, u64),
@@ -111,6 +131,10 @@ struct Placed {
 pub(crate) struct Rules {
     /// Whether the run's local recoding follows.
     pub is_recoded: bool,
+    pub patients: Option<Arc<PatientIndex>>,
+    invalid: Invalid,
+    /// The number of rules in the plan.
+    pub count: usize,
     attributes: HashMap<Tag, Placed>,
     /// The treatment of attributes that are not in the profile, by value representation.
     others: [(VR, Decision); 4],
@@ -158,11 +182,24 @@ impl Rules {
             .map_or(self.rest, |(_, decision)| *decision)
     }
 
+    pub fn action(&self, action: u16) -> &Prepared {
+        &self.actions[usize::from(action)]
+    }
+
+    /// Whether a refusal makes the whole image unusable, and not only its value.
+    pub fn fails_on(&self, refusal: Refusal) -> bool {
+        self.invalid == Invalid::Fail || refusal.stops()
+    }
+
+    /// Whether an object holds a PDF or another document that the plan does not keep.
+    pub fn loses_document(&self, set: &DataSet<'_>) -> bool {
+        set.element(tags::ENCAPSULATED_DOCUMENT).is_some()
+            && !self.keeps(tags::ENCAPSULATED_DOCUMENT)
+    }
+
     /// Whether an attribute at the top level leaves unchanged.
     pub fn keeps(&self, tag: Tag) -> bool {
-        self.attributes
-            .get(&tag)
-            .is_some_and(|found| matches!(found.decision.fate, Fate::Keep | Fate::Clean))
+        self.attributes.get(&tag).is_some_and(|found| found.decision.fate.keeps())
     }
 
     /// The treatment of a private attribute.
@@ -258,6 +295,9 @@ impl<'a> Builder<'a> {
             || self.places.contains(&Some(Place::All));
         Ok(Rules {
             is_recoded: self.is_recoded,
+            patients: self.study.patients().cloned(),
+            invalid: self.plan.head.invalid,
+            count: self.plan.rules.len(),
             selection,
             additions: self.additions(&all)?,
             keeps_numbers: self.keeps_numbers(&all),
@@ -562,6 +602,7 @@ impl<'a> Builder<'a> {
             shifts: change == Change::Shifted || action.replaced_by_calendar().is_some(),
             cleans_text: action.is_heuristic(),
             is_token: change.is_token(),
+            may_drop: action.method().name == "lookup",
             cost: match Loss::of_parameters(&action.parameters()) {
                 // A loss that does not fit into the integers is more than any budget grants.
                 Some(loss) => loss.exactly().unwrap_or((u64::MAX, u64::MAX)),

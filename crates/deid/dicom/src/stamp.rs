@@ -6,7 +6,6 @@ use dicom_core::{Tag, VR};
 use crate::element::{Encoding, ITEM};
 use crate::faces::FEATURES;
 use crate::facts::DataSet;
-use crate::inspection::Inspection;
 use crate::pixels::PIXELS;
 use crate::rules::Claims;
 
@@ -25,14 +24,18 @@ pub(crate) struct Stamp {
     next: usize,
 }
 
+/// What was done with the pixels of an image.
+#[derive(Clone, Copy)]
+pub(crate) struct PixelWork {
+    /// Whether it has pixels in which no text was searched.
+    pub is_skipped: bool,
+    pub is_covered: bool,
+}
+
 impl Stamp {
     /// The statements that are true for an image under these claims.
-    pub fn new(
-        claims: &Claims,
-        pixels: &Inspection,
-        encoding: Encoding,
-        set: &DataSet<'_>,
-    ) -> Stamp {
+    pub fn new(claims: &Claims, pixels: PixelWork, set: &DataSet<'_>) -> Stamp {
+        let encoding = set.encoding;
         let mut elements = Vec::new();
         let mut add = |tag, vr, value: &[u8]| {
             let mut bytes = Vec::with_capacity(value.len() + 12);
@@ -65,6 +68,11 @@ impl Stamp {
         Stamp { elements, next: 0 }
     }
 
+    /// Its elements with their tags.
+    pub fn elements(&self) -> &[(Tag, Vec<u8>)] {
+        &self.elements
+    }
+
     /// Writes the elements that belong before an element.
     pub fn before(&mut self, tag: Tag, out: &mut Vec<u8>) {
         while let Some((_, bytes)) = self.elements.get(self.next).filter(|(own, _)| *own < tag) {
@@ -85,12 +93,15 @@ pub(crate) fn declares(tag: Tag) -> bool {
     matches!(tag, REMOVED | METHOD | METHOD_CODES | BURNED_IN | FEATURES | DATES)
 }
 
+/// An item with a meaningless code.
+pub(crate) fn dummy_code(encoding: Encoding) -> Vec<u8> {
+    let mut item = Vec::new();
+    code(encoding, ("ANON", "99MEDVEIL", "Anonymized"), &mut item);
+    item
+}
+
 /// An item with a code: its value, its scheme and its meaning.
-pub(crate) fn code(
-    encoding: Encoding,
-    (value, scheme, means): (&str, &str, &str),
-    out: &mut Vec<u8>,
-) {
+fn code(encoding: Encoding, (value, scheme, means): (&str, &str, &str), out: &mut Vec<u8>) {
     let mut item = Vec::with_capacity(128);
     put(encoding, Tag(0x0008, 0x0100), VR::SH, value.as_bytes(), &mut item);
     put(encoding, Tag(0x0008, 0x0102), VR::SH, scheme.as_bytes(), &mut item);

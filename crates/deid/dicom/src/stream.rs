@@ -20,7 +20,9 @@ use crate::picture::Shape;
 use crate::pixels::{PIXEL_TAGS, PIXELS};
 use crate::remarks;
 use crate::store::{PixelData, Sink, Store};
-use crate::walk::LARGE;
+
+/// Larger values are not copied but taken from the source.
+pub(crate) const LARGE: usize = 16 << 10;
 
 /// The pixels that were left in a file.
 pub(crate) struct Detached<'a> {
@@ -86,6 +88,11 @@ impl<'a> Detached<'a> {
 
     pub fn store(&self) -> Store<'_> {
         Store::File(&self.content, self.cancelled)
+    }
+
+    /// The bytes of an element in the file, if it is the one that was left there.
+    pub fn element(&self, tag: Tag) -> Option<Range<usize>> {
+        (tag == self.tag).then_some(self.start..self.value.end)
     }
 
     /// The pixels, unless they are floating-point numbers.

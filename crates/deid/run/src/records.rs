@@ -44,7 +44,7 @@ pub(super) trait RecordFormat {
     fn set_labeller(&mut self, labeller: Labeller);
 
     /// Sets what compares the values of all later sources before and after their labels.
-    fn set_amendments(&mut self, amendments: Arc<Amendments>);
+    fn set_amendments(&mut self, _: Arc<Amendments>) {}
 
     /// Applies the plan to one source, and adds its patients to those of the run.
     fn release(

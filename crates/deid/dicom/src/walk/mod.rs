@@ -1,6 +1,5 @@
 //! One pass over the elements of a data set, which writes the new data set.
 
-mod private;
 mod relabel;
 mod sequences;
 mod values;
@@ -8,50 +7,39 @@ mod values;
 use std::ops::Range;
 
 use dicom_core::{Tag, VR};
-use dicom_dictionary_std::tags;
-use medveil_deid_core::identity::Mention;
-use medveil_deid_core::job::Counts;
 use medveil_deid_core::relabel::{Fact, VisitLabels};
 use medveil_deid_core::study::Record;
 
-use self::private::{Blocks, is_creator};
+use crate::actions::Patient;
 use crate::added::Pending;
 use crate::clean::{Executor, Output, Scratch};
-use crate::content::Concept;
-use crate::element::{Element, Encoding, ITEM, ITEM_END};
-use crate::facts::{CHARACTER_SET, DataSet, INSTANCE, SERIES, STUDY};
+use crate::context::{Context, Item};
+use crate::element::{Element, Encoding, ITEM_END};
+use crate::facts::DataSet;
 use crate::fault::{Fault, ImageError};
 use crate::letters::Letters;
-use crate::overlays;
-use crate::pixels;
-use crate::recode;
-use crate::rules::{Decision, Fate, Form, NO_RULE};
+use crate::own::is_searched;
+use crate::part10::{NAMING_UIDS, text_of};
+use crate::rules::{Decision, Fate, Form};
 use crate::spelling::dummy;
 use crate::stamp::Stamp;
-use crate::texts::{Identifiers, is_searched};
+use crate::stream::LARGE;
+use crate::texts::Identifiers;
+use crate::{overlays, recode};
 
 /// The state during the cleaning of one image.
 pub(crate) struct Walk<'a, 'b> {
     pub executor: &'a Executor,
-    pub source: &'a [u8],
+    pub context: Context<'a>,
     pub record: &'a Record<'a>,
     pub scratch: &'b mut Scratch,
     pub identifiers: Identifiers<'a>,
-    /// The patient of the image.
-    pub subject: String,
-    /// The patient's identifiers, if the run has a patient index.
-    pub mention: Option<Mention>,
+    pub patient: &'a Patient,
     pub labels: Option<VisitLabels<'a>>,
     /// The released values that describe the visit, before they were labelled.
     pub facts: Vec<(Tag, Fact, String)>,
     pub out: Output,
-    /// The sequences that contain the current element.
-    pub path: Vec<Tag>,
-    /// Whether the current element belongs to the answers of a report, and they must not be kept.
-    pub in_content: bool,
-    /// Whether areas of the pixels were covered.
-    pub covered: bool,
-    /// The new UIDs of instance, study and series.
+    /// The new values of [`NAMING_UIDS`].
     pub released: [String; 3],
 }
 
@@ -68,97 +56,31 @@ impl From<ImageError> for Stop {
     }
 }
 
-/// Larger values are not copied but taken from the source.
-pub(crate) const LARGE: usize = 16 << 10;
-
 impl Walk<'_, '_> {
     pub fn outermost(&mut self, set: &DataSet<'_>, mut stamp: Stamp) -> Result<(), Stop> {
-        let gone = self.overlays_that_go(set);
-        let additions = &self.executor.rules.additions;
-        let mut pending = Pending::new(additions);
+        let (rules, limit) = (self.context.rules, self.executor.limit);
+        let gone = (self.context)
+            .overlays_that_go(set, |group| !overlays::is_free_of_text(set, group, limit));
+        let mut pending = Pending::new(&rules.additions);
         for (at, (element, end)) in set.elements.iter().enumerate() {
             let is_set = pending.reserve(element.tag, &mut stamp, &mut self.out);
             stamp.before(element.tag, &mut self.out.bytes);
             if is_set || stamp.replaces(element.tag) {
                 continue;
             }
-            if is_creator(element.tag) {
-                if self.block_stays(element, *end, &set.elements[at + 1..]) {
-                    self.out.bytes.extend_from_slice(&self.source[element.start..*end]);
-                }
-                continue;
-            }
-            let decision = match element.tag.0 % 2 {
-                0 if gone.contains(&element.tag.0) => {
-                    Decision { fate: Fate::Remove, form: Form::Gone, ..self.decide(element) }
-                }
-                // The General Study module allows it to be absent, but not empty.
-                0 if element.tag == tags::REFERENCED_STUDY_SEQUENCE => {
-                    Decision { form: Form::Gone, ..self.decide(element) }
-                }
-                0 => self.decide(element),
-                _ => {
-                    let slot = Tag(element.tag.0, element.tag.1 >> 8);
-                    let creator = set.text(slot);
-                    self.executor.rules.decide_private(element.tag.0, &creator, element.tag.1 as u8)
-                }
-            };
+            let (element, decision) = self.context.outermost(set, at, &gone);
             let start = self.out.bytes.len();
-            self.element(element, *end, set.encoding, &set.letters, decision)?;
-            let header = element.value - element.start;
-            let written = self.out.bytes.get(start + header..).unwrap_or_default();
+            self.element(&element, *end, set.encoding, &set.letters, decision)?;
+            let written = set.encoding.value_at(&self.out.bytes, start);
             pending.observe(set, element.tag, written);
-            let uid = [INSTANCE, STUDY, SERIES].iter().position(|tag| *tag == element.tag);
-            if let Some(uid) = uid {
-                self.released[uid] = crate::part10::text_of(written);
+            if let Some(uid) = NAMING_UIDS.iter().position(|tag| *tag == element.tag) {
+                self.released[uid] = text_of(written);
             }
         }
         let last = Tag(u16::MAX, u16::MAX);
         pending.reserve(last, &mut stamp, &mut self.out);
         stamp.before(last, &mut self.out.bytes);
-        for addition in additions {
-            self.scratch.tally.count(addition.rule, |counts| &mut counts.changed);
-        }
         Ok(pending.insert(set, &mut self.out)?)
-    }
-
-    /// The groups of the overlays whose pictures do not stay. The rest of such a group goes too.
-    fn overlays_that_go(&self, set: &DataSet<'_>) -> Vec<u16> {
-        let is_picture = |tag: Tag| overlays::is_overlay(tag.0) && tag.1 == overlays::DATA;
-        let goes = |picture: &&Element| match self.decide(picture).fate {
-            Fate::Keep => false,
-            Fate::Clean => !overlays::is_free_of_text(set, picture.tag.0, self.executor.limit),
-            _ => true,
-        };
-        let pictures = set.elements.iter().map(|(it, _)| it).filter(|it| is_picture(it.tag));
-        pictures.filter(goes).map(|picture| picture.tag.0).collect()
-    }
-
-    fn decide(&self, element: &Element) -> Decision {
-        self.executor.rules.decide(element.tag, element.vr, &self.path)
-    }
-
-    /// Decides an element of an item, which has a concept name if it is part of a report.
-    fn decide_in_item(&self, element: &Element, concept: Option<&Concept>) -> Decision {
-        let (rules, decision) = (&self.executor.rules, self.decide(element));
-        let identifies = || {
-            let equivalent = concept.and_then(|concept| concept.equivalent(element.tag));
-            equivalent.is_some_and(|tag| !rules.keeps(tag))
-        };
-        let hides_numbers = || {
-            let path = [&self.path[..], &[tags::MEASURED_VALUE_SEQUENCE]].concat();
-            let has_rule = decision.rule != NO_RULE
-                || rules.decide(tags::NUMERIC_VALUE, VR::DS, &path).rule != NO_RULE;
-            self.in_content && !rules.keeps_numbers && !has_rule || identifies()
-        };
-        let form = match element.tag {
-            tags::TEXT_VALUE | tags::DATE if identifies() => Form::Dummy,
-            // No number is a dummy: a reader would take it for the measurement.
-            tags::MEASURED_VALUE_SEQUENCE if hides_numbers() => Form::Empty,
-            tags::NUMERIC_VALUE | tags::FLOATING_POINT_VALUE if hides_numbers() => Form::Gone,
-            _ => return decision,
-        };
-        Decision { fate: Fate::Remove, form, ..decision }
     }
 
     /// Cleans the elements of an item up to its end, and returns the offset of the next item.
@@ -170,43 +92,21 @@ impl Walk<'_, '_> {
         encoding: Encoding,
         letters: &Letters,
     ) -> Result<usize, Stop> {
-        let (mut at, mut own, mut blocks) = (start, None, Blocks::default());
-        let mut concept = None;
+        let (source, limit) = (self.context.source, end.unwrap_or(limit));
+        let (mut at, mut item) = (start, Item::new(encoding, limit));
         while end.is_none_or(|end| at < end) {
-            let element = encoding.element(self.source, at, end.unwrap_or(limit))?;
+            let element = encoding.element(source, at, limit)?;
             if element.tag == ITEM_END {
                 if end.is_some() {
                     return Err(ImageError::at(element.tag, Fault::Structure).into());
                 }
-                self.out.bytes.extend_from_slice(&self.source[at..element.value]);
+                self.delimit(ITEM_END, encoding)?;
                 return Ok(element.value);
             }
-            let next = encoding.end_of(self.source, &element, end.unwrap_or(limit))?;
-            if element.tag == CHARACTER_SET {
-                let named = Letters::of(&self.source[element.value..next]);
-                own = Some(named.ok_or(ImageError::at(element.tag, Fault::Letters))?);
-            }
-            if element.tag == tags::CONCEPT_NAME_CODE_SEQUENCE {
-                let letters = own.as_ref().unwrap_or(letters);
-                concept = Some(Concept::read(self.source, &element, next, letters));
-            }
-            let decision = match element.tag {
-                Tag(group, _) if group % 2 == 0 => self.decide_in_item(&element, concept.as_ref()),
-                tag if is_creator(tag) => {
-                    let rest = at..end.unwrap_or(limit);
-                    if self.opens_block(&element, next, rest, encoding, &mut blocks)? {
-                        self.copy(at..next);
-                        at = next;
-                        continue;
-                    }
-                    self.executor.rules.decide_private(tag.0, "", 0)
-                }
-                Tag(group, number) => {
-                    let creator = blocks.creator(element.tag);
-                    self.executor.rules.decide_private(group, creator, number as u8)
-                }
-            };
-            self.element(&element, next, encoding, own.as_ref().unwrap_or(letters), decision)?;
+            let next = encoding.end_of(source, &element, limit)?;
+            let (element, decision) = self.context.in_item(&element, next, letters, &mut item)?;
+            let letters = item.letters.as_ref().unwrap_or(letters);
+            self.element(&element, next, encoding, letters, decision)?;
             at = next;
         }
         Ok(at)
@@ -224,12 +124,8 @@ impl Walk<'_, '_> {
         // The rule comes first, because a roster may drop the image.
         self.follow_rule(element, end, encoding, letters, decision)?;
         if self.executor.recoder.is_some()
-            && recode::repeats_attribute(element.tag, !self.path.is_empty())
+            && recode::repeats_attribute(element.tag, self.context.is_nested())
         {
-            let kept = self.out.copied.get(copied).map(|(_, range)| range.len());
-            if kept.unwrap_or(self.out.bytes.len() - start) > element.value - element.start {
-                self.executor.amend(decision.rule, "", "");
-            }
             self.out.bytes.truncate(start);
             self.out.copied.truncate(copied);
             if decision.form != Form::Gone {
@@ -247,23 +143,10 @@ impl Walk<'_, '_> {
         letters: &Letters,
         decision: Decision,
     ) -> Result<(), Stop> {
-        // Group lengths are retired, and would be wrong after the changes (PS3.5, 7.2).
-        if element.tag.1 == 0 {
-            return Ok(());
-        }
-        let element = &Element { vr: self.representation(element, end, decision), ..*element };
         if element.vr == VR::SQ {
             return self.sequence(element, end, encoding, letters, decision);
         }
-        let value = &self.source[element.value..end];
-        let is_answer =
-            self.in_content && matches!(element.vr, VR::PN | VR::DA | VR::DT | VR::TM | VR::UT);
-        let decision = match decision.rule {
-            NO_RULE if is_answer => {
-                Decision { fate: Fate::Remove, form: Form::Dummy, rule: NO_RULE }
-            }
-            _ => decision,
-        };
+        let value = &self.context.source[element.value..end];
         match decision.fate {
             _ if value.is_empty() => {
                 if !(decision.fate == Fate::Remove && decision.form == Form::Gone) {
@@ -272,8 +155,6 @@ impl Walk<'_, '_> {
                 Ok(())
             }
             Fate::Keep => {
-                let changed = self.covered && element.tag == pixels::PIXELS;
-                self.count(decision, |it| if changed { &mut it.changed } else { &mut it.kept });
                 self.copy(element.start..end);
                 Ok(())
             }
@@ -285,7 +166,6 @@ impl Walk<'_, '_> {
                     });
                 match names {
                     false => {
-                        self.count(decision, |counts| &mut counts.kept);
                         self.copy(element.start..end);
                         Ok(())
                     }
@@ -294,36 +174,18 @@ impl Walk<'_, '_> {
             }
             Fate::Remove | Fate::Enter => self.remove(element, encoding, decision),
             Fate::Rebuild(header) => {
-                let is_safe = |text: &str| !self.identifiers.has_own(text);
+                let is_safe = |text: &str| !self.identifiers.own.are_in(text);
                 let Some(value) = header.rebuild(value, &is_safe) else {
                     return self.remove(element, encoding, decision);
                 };
-                self.count(decision, |counts| &mut counts.changed);
                 self.write(element, encoding, &value)
             }
-            Fate::Renumber => self.renumber(element, value, encoding, decision),
-            Fate::Apply(action) => self.apply(action, element, value, encoding, letters, decision),
-        }
-    }
-
-    /// The VR of an element. Files in implicit VR do not state it for private attributes.
-    fn representation(&self, element: &Element, end: usize, decision: Decision) -> VR {
-        if element.vr != VR::UN {
-            return element.vr;
-        }
-        let value = &self.source[element.value..end];
-        let first = || element.inner.element(self.source, element.value, end);
-        let has_words = || {
-            value.iter().all(|byte| matches!(byte, b' '..=b'~'))
-                && value.windows(3).any(|run| run.iter().all(u8::is_ascii_alphabetic))
-        };
-        match decision.fate {
-            Fate::Enter if first().is_ok_and(|first| first.tag == ITEM) => VR::SQ,
-            Fate::Apply(action) if self.executor.rules.actions[usize::from(action)].shifts => {
-                VR::DT
+            Fate::Renumber => {
+                let new = (self.context.rules.new_uids(value, self.record))
+                    .map_err(|refusal| ImageError::at(element.tag, Fault::Refused(refusal)))?;
+                self.write(element, encoding, new.as_bytes())
             }
-            Fate::Clean if has_words() => VR::LO,
-            _ => VR::UN,
+            Fate::Apply(action) => self.apply(action, element, value, encoding, letters, decision),
         }
     }
 
@@ -331,8 +193,8 @@ impl Walk<'_, '_> {
     fn copy(&mut self, range: Range<usize>) {
         // The lengths of sequences are computed from the written bytes, so everything inside them
         // is copied.
-        if range.len() < LARGE || !self.path.is_empty() {
-            self.out.bytes.extend_from_slice(&self.source[range]);
+        if range.len() < LARGE || self.context.is_nested() {
+            self.out.bytes.extend_from_slice(&self.context.source[range]);
         } else {
             self.out.copied.push((self.out.bytes.len(), range));
         }
@@ -345,7 +207,6 @@ impl Walk<'_, '_> {
         encoding: Encoding,
         decision: Decision,
     ) -> Result<(), Stop> {
-        self.count(decision, |counts| &mut counts.removed);
         match decision.form {
             Form::Gone => Ok(()),
             Form::Empty => self.write(element, encoding, b""),
@@ -359,7 +220,10 @@ impl Walk<'_, '_> {
         let fail = |fault| ImageError::at(element.tag, fault);
         // Values that were written as UN stay UN.
         let written = encoding.explicit.then(|| {
-            VR::from_binary([self.source[element.start + 4], self.source[element.start + 5]])
+            VR::from_binary([
+                self.context.source[element.start + 4],
+                self.context.source[element.start + 5],
+            ])
         });
         let vr = written.flatten().unwrap_or(element.vr);
         encoding
@@ -372,7 +236,8 @@ impl Walk<'_, '_> {
         Ok(())
     }
 
-    fn count(&mut self, decision: Decision, which: impl Fn(&mut Counts) -> &mut u64) {
-        self.scratch.tally.count(decision.rule, which);
+    /// Ends an item or a sequence. The delimiter of the source may have any bytes for its length.
+    fn delimit(&mut self, tag: Tag, encoding: Encoding) -> Result<(), ImageError> {
+        Ok(encoding.header(tag, VR::UN, Some(0), &mut self.out.bytes)?)
     }
 }

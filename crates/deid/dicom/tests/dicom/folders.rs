@@ -4,12 +4,14 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
+use medveil_decisions::{FileAccount, Recorder};
 use medveil_deid_core::assess::Assessor;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Invalid, Plan};
 use medveil_dicom::{Done, Executor, FilesError, Image, Terms, deidentify, hash, spec};
+use medveil_scratch::SpillStore;
 
 use crate::common::pictures::{self, JPEG, RLE, fragments, run_length};
 use crate::common::{EXPLICIT, element, holds, plan, released, rule, study, with};
@@ -69,8 +71,11 @@ fn release_by(
         suite: study().suite(),
         keys: &keys(),
         invalid: Invalid::Fail,
+        selected: None,
     };
-    deidentify(images, out, &terms, &mut Assessor::new(spec()), job)
+    let recorder = Recorder::new(&study(), SpillStore::temporary(1 << 20));
+    let mut account = FileAccount::new(&recorder, "images");
+    deidentify(images, out, &terms, &mut Assessor::new(spec()), &mut account, job)
 }
 
 #[test]

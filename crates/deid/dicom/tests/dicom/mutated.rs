@@ -121,7 +121,7 @@ fn damaged_images_never_panic_and_never_take_more_memory_than_allowed() {
             let plan = &plans[dice.below(plans.len())];
             let Ok(Outcome::Released(first)) = run(plan, &image) else { continue };
             let again = run(plan, &first.parts().concat());
-            let is_image = again.is_ok_and(|outcome| !matches!(outcome, Outcome::Dropped));
+            let is_image = again.is_ok_and(|outcome| !matches!(outcome, Outcome::Dropped(_)));
             assert!(is_image, "{name}, round {round}: what was released is no image");
             released += 1;
         }

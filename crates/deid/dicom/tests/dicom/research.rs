@@ -166,6 +166,6 @@ fn an_object_whose_document_would_be_emptied_is_withheld_and_counted() {
     let executor = Executor::new(&builtin::find(LIMITED).unwrap().plan(), &study, 1 << 20).unwrap();
     let (noise, file) = (study.noise("images"), with(&[element(0x0042_0011, "OB", b"%PDF-1.4")]));
     let outcome = executor.image(file, &noise.record(0, [0; 32]), &mut executor.scratch());
-    assert!(matches!(outcome, Ok(Outcome::Dropped)));
+    assert!(matches!(outcome, Ok(Outcome::Dropped(_))));
     assert_eq!(executor.take_lost_documents(), 1);
 }

@@ -171,7 +171,7 @@ fn modified_dates_lose_the_offset_that_tells_their_season() {
 fn an_attribute_that_selects_images_is_left_to_the_profile() {
     let plan = plan(&rule("dicom = 'PatientComments'", "{ drop-row = { values = ['phantom'] } }"));
     let commented = |text: &[u8]| with(&[element(0x0010_4000, "LT", text)]);
-    assert!(matches!(run(&plan, &commented(b"PHANTOM ")), Ok(Outcome::Dropped)));
+    assert!(matches!(run(&plan, &commented(b"PHANTOM ")), Ok(Outcome::Dropped(_))));
     assert!(!holds(&released(&plan, &commented(b"Zarvath ")).1, "Zarvath"));
 }
 

@@ -8,18 +8,19 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-use medveil_deid_core::account::Amendments;
+use medveil_decisions::RuleCounts;
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::flat::Sink;
-use medveil_deid_core::job::{Job, Side};
+use medveil_deid_core::job::{Counts, Job, Side};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Invalid;
+use medveil_deid_core::record_set::RecordSet;
 use medveil_deid_core::relabel::Labeller;
 use medveil_deid_core::study::{Prf, Suite};
-use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms, Withheld};
+use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, RuleEffects, Terms, Withheld};
 use medveil_errors::{Coded, Message};
 use medveil_report::Warning;
 use medveil_scratch::{Storage, stored_path};
@@ -233,19 +234,13 @@ impl RecodableFormat for ImageRun {
         keys: &FileKeys,
         job: &Job<'_>,
     ) -> Result<bool, DatasetError> {
-        let suite = request.study.suite();
-        let invalid = on_damage(request);
-        let terms = Terms { executor: &self.executor, suite, keys, invalid };
+        let terms = terms(&self.executor, request, source, keys);
         medveil_dicom::dry_run(&source.images, &terms, job)?;
         Ok(true)
     }
 }
 
 impl RecordFormat for ImageRun {
-    fn set_amendments(&mut self, amendments: Arc<Amendments>) {
-        self.executor.set_amendments(amendments);
-    }
-
     fn set_labeller(&mut self, labeller: Labeller) {
         self.executor.set_labeller(labeller);
     }
@@ -263,14 +258,21 @@ impl RecordFormat for ImageRun {
         let folder = place.0.join(&source.name);
         fs::create_dir_all(&folder)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
-        let suite = request.study.suite();
-        let invalid = on_damage(request);
-        let terms = Terms { executor: &self.executor, suite, keys, invalid };
+        let terms = terms(&self.executor, request, source, keys);
         // A dry run has counted them too.
         self.executor.take_lost_documents();
-        let done =
-            medveil_dicom::deidentify(&source.images, &folder, &terms, &mut self.patients, job)?;
-        self.met.clone_from(&done.tally.met);
+        let (mut account, patients) = (task.account(), &mut self.patients);
+        let done = medveil_dicom::deidentify(
+            &source.images,
+            &folder,
+            &terms,
+            patients,
+            &mut account,
+            job,
+        )?;
+        let rules = rule_counts(&account.finish(), &done.effects);
+        self.met.clone_from(&done.effects.has_selected);
+        rules.iter().filter_map(|(rule, _)| *rule).for_each(|rule| self.met[rule] = true);
         let pixels = self.executor.pixel_counts();
         // A part of a dataset need not contain every image that was reviewed.
         if !request.settled.contains_key(&source.name) {
@@ -278,9 +280,9 @@ impl RecordFormat for ImageRun {
         }
         let mut changes = SourceChanges {
             format: FORMAT,
-            rules: done.rule_counts(),
+            rules,
             otherwise: ("no rule: DICOM PS3.15, Basic Profile", "profile"),
-            loss: done.tally.loss(),
+            loss: done.effects.loss(),
             warnings: pixel_report::warnings(&done.withheld, &pixels),
             notes: notes(&done.withheld),
             losses: losses(&source.images, &done.withheld),
@@ -313,6 +315,31 @@ impl RecordFormat for ImageRun {
             met: self.met,
         }
     }
+}
+
+fn terms<'a>(
+    executor: &'a Executor,
+    request: &Request<'a>,
+    source: &Source,
+    keys: &'a FileKeys,
+) -> Terms<'a> {
+    let (suite, invalid) = (request.study.suite(), on_damage(request));
+    Terms { executor, suite, keys, invalid, selected: selected(request, source) }
+}
+
+/// The numbers of a source's images in their dataset, if they are only a part of it.
+pub(crate) fn selected<'a>(request: &Request<'a>, source: &Source) -> Option<&'a RecordSet> {
+    request.study.extract()?.selected().get(&source.name).map(Arc::as_ref)
+}
+
+/// The counts of each rule. Only the run knows which of the removed values were unreadable.
+fn rule_counts(counts: &RuleCounts, effects: &RuleEffects) -> Vec<(Option<usize>, Counts)> {
+    let mut rules = counts.to_list();
+    for (rule, counts) in &mut rules {
+        counts.invalid = effects.unreadable(*rule).min(counts.removed);
+        counts.removed -= counts.invalid;
+    }
+    rules
 }
 
 fn lost_documents(count: u64) -> Option<Warning> {

@@ -4,14 +4,14 @@ use std::ops::Range;
 
 use dicom_core::Tag;
 
-use super::Walk;
+use crate::context::Context;
 use crate::element::{Element, Encoding, ITEM_END};
 use crate::fault::ImageError;
 use crate::rules::Fate;
 
 /// The private blocks of an item.
 #[derive(Default)]
-pub(super) struct Blocks {
+pub(crate) struct Blocks {
     /// The elements of the item, from the first creator on whose block may stay.
     members: Vec<(Element, usize)>,
     /// The creators of the current group whose blocks stay.
@@ -20,21 +20,21 @@ pub(super) struct Blocks {
 
 impl Blocks {
     /// The creator of an element; empty if its block does not stay.
-    pub(super) fn creator(&self, Tag(group, number): Tag) -> &str {
+    pub(crate) fn creator(&self, Tag(group, number): Tag) -> &str {
         let slot = Tag(group, number >> 8);
         self.creators.iter().find(|(tag, _)| *tag == slot).map_or("", |(_, name)| name)
     }
 }
 
 /// Whether an element reserves a block of private elements (PS3.5, 7.8.1).
-pub(super) fn is_creator(Tag(group, number): Tag) -> bool {
+pub(crate) fn is_creator(Tag(group, number): Tag) -> bool {
     group % 2 == 1 && matches!(number, 0x10..=0xff)
 }
 
-impl Walk<'_, '_> {
+impl Context<'_> {
     /// Whether some element of a private block is kept. Then its creator must be kept as well.
     /// `following` are the elements after the creator.
-    pub(super) fn block_stays(
+    pub(crate) fn block_stays(
         &self,
         creator: &Element,
         end: usize,
@@ -42,7 +42,7 @@ impl Walk<'_, '_> {
     ) -> bool {
         let name = crate::part10::text_of(&self.source[creator.value..end]);
         let Tag(group, slot) = creator.tag;
-        let rules = &self.executor.rules;
+        let rules = self.rules;
         rules.has_private(group, &name)
             && following
                 .iter()
@@ -57,7 +57,7 @@ impl Walk<'_, '_> {
 
     /// Whether a creator in an item opens a block that stays. `rest` are the bytes of the item from
     /// the creator on.
-    pub(super) fn opens_block(
+    pub(crate) fn opens_block(
         &self,
         creator: &Element,
         end: usize,
@@ -67,7 +67,7 @@ impl Walk<'_, '_> {
     ) -> Result<bool, ImageError> {
         let name = crate::part10::text_of(&self.source[creator.value..end]);
         blocks.creators.retain(|(tag, _)| tag.0 == creator.tag.0 && *tag != creator.tag);
-        if !self.executor.rules.has_private(creator.tag.0, &name) {
+        if !self.rules.has_private(creator.tag.0, &name) {
             return Ok(false);
         }
         // The following elements are listed once per item, and only for items with such a creator.
