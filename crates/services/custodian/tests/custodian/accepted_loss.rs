@@ -12,7 +12,7 @@ use medveil_ledger::{ObjectRef, RequestId};
 use crate::challenge::challenge;
 use crate::holders::{backup, cause, list, open_deletions, pseudonyms, stand, turns};
 use crate::register::{hospital, record, release, rows, store};
-use crate::restores::absent;
+use crate::restores::{absent, lose_private_parts};
 use crate::world::*;
 
 /// A project with its first delivery, of twenty patients.
@@ -22,15 +22,15 @@ fn project() -> (World, RequestId) {
     (world, request)
 }
 
-/// A running custodian, whose restore has lost patient 3's withdrawal and the delivery without her.
-fn restored() -> (World, RequestId, Keeper) {
+/// A running custodian, whose backup lacks patient 3's withdrawal and the delivery without her.
+fn restored(damage_custody: fn(&World)) -> (World, RequestId, Keeper) {
     let (world, request) = project();
     let restore = backup(&world);
     record(&world, &rows("withdrawal", [3]));
+    damage_custody(&world);
     restore(&world);
     let mut keeper = world.keeper();
     keeper.turn().unwrap();
-    assert_eq!(keeper.unrecovered().releases, [world.release_id(request)]);
     (world, request, keeper)
 }
 
@@ -50,7 +50,8 @@ fn obstacle(world: &World, request: RequestId) -> &'static str {
 fn a_project_whose_leavers_are_lost_is_destroyed_at_once() {
     // With one other withdrawal, the lost delivery seems to have the right number of patients.
     for others in [&[4][..], &[4, 5]] {
-        let (world, request, mut keeper) = restored();
+        let (world, request, mut keeper) = restored(lose_private_parts);
+        assert_eq!(keeper.unrecovered().releases, [world.release_id(request)]);
         accept_loss(&world, &mut keeper, &rows("withdrawal", others.iter().copied()));
         assert_eq!(cause(&world, request), Some(DestructionCause::Owner));
         assert_eq!(list(&world, request), None);
@@ -59,8 +60,16 @@ fn a_project_whose_leavers_are_lost_is_destroyed_at_once() {
 }
 
 #[test]
+fn a_patient_whose_withdrawal_is_lost_stays_on_the_list_of_deletions() {
+    let (world, request, mut keeper) = restored(|_| {});
+    accept_loss(&world, &mut keeper, &rows("withdrawal", [4]));
+    assert_eq!((cause(&world, request), absent(&world, request, 3)), (None, vec![3, 4]));
+    assert_eq!(list(&world, request).unwrap().len(), 2);
+}
+
+#[test]
 fn a_project_goes_on_if_the_forms_entered_again_give_the_same_patients() {
-    let (world, request, mut keeper) = restored();
+    let (world, request, mut keeper) = restored(|_| {});
     let retyped = rows("withdrawal", [3]).replace("03-01", "03-02");
     accept_loss(&world, &mut keeper, &retyped);
     assert_eq!((cause(&world, request), keeper.unrecovered()), (None, Unrecovered::default()));

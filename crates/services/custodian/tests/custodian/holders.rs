@@ -21,7 +21,7 @@ use crate::common::{grounds, key, organisation};
 use crate::formats::{FHIR, bundles, ndjson};
 use crate::images::scans;
 use crate::projects::{order, project, write_source};
-use crate::restores::lose_folder;
+use crate::restores::{lose_folder, lose_private_parts};
 use crate::scene::{DAY_MS, set};
 use crate::world::*;
 
@@ -147,6 +147,7 @@ fn a_release_that_a_restore_has_lost_is_destroyed_when_its_grant_ends() {
     let (world, request) = project(20, 20);
     write_source(&world, &table(5..=20));
     lose_folder(&world);
+    lose_private_parts(&world);
     turns(&world);
     assert_eq!((list(&world, request), cause(&world, request)), (None, None));
     world.chain().apply_action(&key(RESEARCHER), RequestCancel { request });
@@ -159,6 +160,7 @@ fn after_a_withdrawal_from_a_lost_release_the_steward_has_a_week() {
     let (world, request) = project(20, 20);
     write_source(&world, &table(5..=20));
     lose_folder(&world);
+    lose_private_parts(&world);
     turns(&world);
     wait_days(&world, 8);
     world.withdraw(7);

@@ -260,6 +260,18 @@ fn two_hospitals_release_one_pseudonym_for_a_patient_with_a_member_down_and_one_
 }
 
 #[test]
+fn a_restore_brings_back_the_evaluations_without_the_members() {
+    let world = first(1..=12);
+    let study = study(&world, "diabetes", 12);
+    let request = requested(&world, "study", study);
+    turn(&world);
+    world.chain().apply_action(&key(1), StudyClose { study });
+    crate::restores::lose_folder(&world);
+    assert_eq!(audited(&world, request, 30).verdict, Verdict::Passed);
+    assert_eq!((world.posted(request).unwrap().version, spent(&world, study)), (1, 12));
+}
+
+#[test]
 fn resources_of_fhir_are_linked_with_tables() {
     let one = first(1..=10);
     let resource = |person: u8| {

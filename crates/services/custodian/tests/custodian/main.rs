@@ -50,6 +50,7 @@ mod partitions;
 mod payrolls;
 mod persons;
 mod previews;
+mod private_parts;
 mod profiles;
 mod projects;
 mod recoding;

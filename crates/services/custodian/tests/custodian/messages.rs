@@ -35,11 +35,11 @@ fn message(number: u8) -> String {
     )
 }
 
-fn batch(patients: u8) -> String {
+pub fn batch(patients: u8) -> String {
     format!("BHS|^~\\&|LAB\r{}BTS|{patients}\r", (1..=patients).map(message).collect::<String>())
 }
 
-fn feed(text: String, order: &str) -> World {
+pub fn feed(text: String, order: &str) -> World {
     let head = "[plan]\nname = \"feed\"\nversion = 1\nrelease-model = \"controlled\"\n";
     World::new(1).holding([("lab.hl7".to_owned(), text)], &format!("{head}{order}\n{RULES}"))
 }

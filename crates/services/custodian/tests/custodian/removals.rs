@@ -181,7 +181,7 @@ fn a_selection_does_not_see_a_day_that_stays_removed() {
 }
 
 #[test]
-fn a_restored_custodian_repeats_a_delivery_with_an_earlier_closing_day() {
+fn a_restored_custodian_keeps_removing_an_earlier_closing_day() {
     let (world, project) = project(exits(20));
     let backup = world.home.path().join("backup.tar");
     bundle::pack(&world.settings().folder, &backup).unwrap();
@@ -191,6 +191,12 @@ fn a_restored_custodian_repeats_a_delivery_with_an_earlier_closing_day() {
     world.keeper().turn().unwrap();
     assert_eq!(removed(&world, project, 2), 3);
     passes(&world, project, PATIENTS.into());
+
+    // Without any backup, only custody knows of the first delivery.
+    lose_folder(&world);
+    world.keeper().turn().unwrap();
+    deliver(&world, project, &exits(2));
+    assert_eq!(removed(&world, project, 3), 2);
 }
 
 #[test]

@@ -24,6 +24,15 @@ pub fn lose_folder(world: &World) {
     std::fs::remove_dir_all(world.settings().folder).unwrap();
 }
 
+/// Makes the releases in custody look as if an earlier program had posted them.
+pub fn lose_private_parts(world: &World) {
+    world.safe.private.borrow_mut().clear();
+}
+
+pub fn lose_shards(world: &World) {
+    world.safe.kept.borrow_mut().clear();
+}
+
 /// The numbers of the first 20 patients who are not in a version.
 pub fn absent(world: &World, request: RequestId, version: u64) -> Vec<u8> {
     let members = world.keeper().store().members(world.release_id(request), version).unwrap();
@@ -114,7 +123,7 @@ fn a_release_of_a_lost_source_is_reported_until_the_source_is_back() {
 }
 
 #[test]
-fn a_release_whose_plan_is_lost_is_rebuilt_once_the_plan_is_back() {
+fn a_release_is_restored_without_its_plan() {
     let (world, request) = released(20);
     let id = challenge(&world, request, 20);
     lose_folder(&world);
@@ -122,8 +131,7 @@ fn a_release_whose_plan_is_lost_is_rebuilt_once_the_plan_is_back() {
     std::fs::remove_file(&plan).unwrap();
     let mut keeper = world.keeper();
     keeper.turn().unwrap();
-    assert_eq!(keeper.unrecovered().releases, [world.release_id(request)]);
+    assert_eq!(keeper.unrecovered(), Unrecovered::default());
     std::fs::write(plan, PLAN).unwrap();
-    world.keeper().turn().unwrap();
     assert_eq!(verdict(&world, id).verdict, Verdict::Passed);
 }

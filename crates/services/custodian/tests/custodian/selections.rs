@@ -352,7 +352,7 @@ fn nothing_is_released_until_the_bound_selection_arrives() {
 }
 
 #[test]
-fn a_lost_release_is_rebuilt_with_its_selection() {
+fn a_lost_release_is_restored_with_its_selection() {
     let world = hospital("");
     let request = submit(&world, DIABETES);
     let first = outcome(&world, request).unwrap();

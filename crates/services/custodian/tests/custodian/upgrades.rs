@@ -9,7 +9,7 @@ use std::rc::Rc;
 use medveil_custodian::Point;
 use medveil_custodian::audit::{AuditError, Fault, Judgement, judge};
 use medveil_deid_core::plan::builtin;
-use medveil_deid_core::receipt::{ENGINE, Receipt};
+use medveil_deid_core::receipt::ENGINE;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::{Action, RequestId, Slug};
@@ -22,7 +22,7 @@ use crate::cheat::{Output, cheated_as};
 use crate::holders::{backup, list, pseudonyms, turns};
 use crate::models::{WITHOUT_MODELS, register, register_and_store, release, secret_shifts, study};
 use crate::projects::{order, write_source};
-use crate::restores::lose_folder;
+use crate::restores::{lose_folder, lose_private_parts, lose_shards};
 use crate::world::*;
 
 const OLD: &str = "medveil-0-4-0";
@@ -216,7 +216,7 @@ fn records_that_another_version_has_registered_are_registered_again_at_their_lev
     assert_eq!(registered_version(&world), 2);
 }
 
-fn people(count: u8) -> String {
+pub fn people(count: u8) -> String {
     let rows = (1..=count).map(|number| {
         let (sex, year) =
             (["F", "M"][usize::from(number) % 2], 1950 + u32::from(number).pow(2) % 47);
@@ -226,7 +226,7 @@ fn people(count: u8) -> String {
 }
 
 /// A project whose plan recodes the demographics, after its first delivery by Medveil 0.4.
-fn recoded_project(plan: &str) -> (World, RequestId) {
+pub fn recoded_project(plan: &str) -> (World, RequestId) {
     let files = [("visits.csv".to_owned(), people(44))];
     let world = World::new(1).holding(files, builtin::text(plan).unwrap()).consenting(1..=66);
     world.chain().adopt_newest_rules();
@@ -235,7 +235,7 @@ fn recoded_project(plan: &str) -> (World, RequestId) {
     (world, request)
 }
 
-fn labels(world: &World, request: RequestId, version: u64) -> BTreeMap<String, Vec<String>> {
+pub fn labels(world: &World, request: RequestId, version: u64) -> BTreeMap<String, Vec<String>> {
     world.released(request, version).into_iter().map(|mut row| (row.remove(0), row)).collect()
 }
 
@@ -327,7 +327,7 @@ fn a_first_delivery_has_no_precedent_to_follow() {
 }
 
 #[test]
-fn a_restore_rebuilds_a_release_of_another_engine_if_the_result_is_the_same() {
+fn a_restore_fetches_a_release_of_another_engine() {
     let (world, request) = recoded_project("research-cohort");
     let before = labels(&world, request, 1);
     lose_folder(&world);
@@ -350,16 +350,23 @@ fn labels_outlast_the_loss_of_a_schema_that_is_no_longer_inferred() {
 
     lose_folder(&world);
     turns(&world);
-    assert_eq!(registered_version(&world), 2);
+    assert_eq!((registered_version(&world), world.posted(request).unwrap().version), (2, 1));
+    assert_eq!(audited(&world, request, 20).findings, []);
+
+    // An earlier program has put no schema into custody.
+    lose_folder(&world);
+    lose_private_parts(&world);
+    turns(&world);
     assert_eq!(labels(&world, request, 2), before);
     assert_eq!(audited(&world, request, 20).findings, []);
 }
 
 #[test]
-fn a_release_that_cannot_be_rebuilt_is_reported_and_keeps_its_list_of_deletions() {
-    let (world, request) = project_of_other_values(OLD);
+fn a_release_without_a_private_part_is_reported_and_keeps_its_list_of_deletions() {
+    let (world, request) = recoded_project("research-cohort");
     let delivered = pseudonyms(&world, request, 1);
     lose_folder(&world);
+    lose_private_parts(&world);
     world.withdraw(3);
     world.safe.down.set(true);
     let mut keeper = world.keeper();
@@ -375,13 +382,10 @@ fn a_release_that_cannot_be_rebuilt_is_reported_and_keeps_its_list_of_deletions(
 }
 
 #[test]
-fn a_failed_rebuild_leaves_the_stored_labels_alone() {
-    let files = [("visits.csv".to_owned(), people(44))];
-    let plan = builtin::text("research-cohort@5").unwrap();
-    let world = World::new(1).holding(files, plan).consenting(1..=44);
-    world.chain().adopt_newest_rules();
-    let (world, request) = cheated_as(Some(OLD), world, "visits.csv", correct);
+fn a_failed_restore_leaves_the_stored_labels_alone() {
+    let (world, request) = recoded_project("research-cohort@5");
     let before = labels(&world, request, 1);
+    lose_shards(&world);
 
     // The register is marked, so that one of another run would show.
     execute(&world, "UPDATE frozen_labels SET k = 50; UPDATE scanned SET cursor = 0");
@@ -407,6 +411,7 @@ fn the_files_of_a_delivery_bring_back_the_labels_that_a_backup_lacks() {
     fs::rename(&folder, &copy).unwrap();
 
     restore(&world);
+    lose_shards(&world);
 
     fs::rename(&copy, &folder).unwrap();
     world.withdraw(1);
@@ -419,21 +424,13 @@ fn the_files_of_a_delivery_bring_back_the_labels_that_a_backup_lacks() {
 
 #[test]
 fn a_project_whose_labels_are_lost_waits_for_a_copy_of_its_delivery() {
-    let files = [("visits.csv".to_owned(), people(44))];
-    let plan = builtin::text("research-cohort@5").unwrap();
-    let world = World::new(1).holding(files, plan).consenting(1..=44);
-    world.chain().adopt_newest_rules();
-    let (world, request) =
-        cheated_as(Some(OLD), world, "visits.csv", |output, _| output.lines.swap(1, 2));
+    let (world, request) = recoded_project("research-cohort@5");
     let (before, folder) = (labels(&world, request, 1), world.owners_folder(request, 1));
     let copy = world.home.path().join("first");
     fs::rename(&folder, &copy).unwrap();
-    let mut receipt =
-        Receipt::parse(&fs::read_to_string(copy.join("receipt.json")).unwrap()).unwrap();
-    receipt.output_root = world.posted(request).unwrap().value.figures.root.0;
-    fs::write(copy.join("receipt.json"), receipt.to_text()).unwrap();
 
     lose_folder(&world);
+    lose_shards(&world);
     let waiting = world.keeper().turn().unwrap().waiting;
     assert_eq!((waiting.len(), world.posted(request).unwrap().version), (1, 1));
 
