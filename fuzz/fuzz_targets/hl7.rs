@@ -58,7 +58,7 @@ impl Case {
         let mut fresh = self.executor.scratch();
         let second = self.executor.message(bytes, &record, &mut fresh, &mut again);
         assert!(first == second && out == again, "what was read before changes the outcome");
-        if first != Ok(true) {
+        if first != Ok(None) {
             assert!(out.is_empty(), "only what is written has output");
             return;
         }
@@ -69,7 +69,7 @@ impl Case {
         };
         assert!(!released.is_err_and(|error| unread(&error)), "what was released is no message");
         assert!(
-            !self.keeps_all || bytes.ends_with(&out) || fresh.tally().unmatched > 0,
+            !self.keeps_all || bytes.ends_with(&out) || !fresh.notices().misplaced.is_empty(),
             "what is kept leaves byte for byte"
         );
     }

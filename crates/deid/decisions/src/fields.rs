@@ -49,6 +49,12 @@ pub trait FieldReader: Send {
         }
     }
 
+    /// The part of that input which a field gets once it is cleaned; `None` for all of it. A format
+    /// may clean several fields as one text.
+    fn cleaned_part(&mut self, _field: SourceField<'_>, _cleaned: &str) -> Option<String> {
+        None
+    }
+
     /// Whether a released value shows a cleaned text. A format may lay it out anew.
     fn shows(&self, cleaned: &str, released: &str) -> bool {
         cleaned == released

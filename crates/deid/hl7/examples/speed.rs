@@ -100,7 +100,7 @@ fn run(input: &[u8]) -> Result<u64, Box<dyn Error>> {
     let terms = Terms { executor: &executor, suite: study.suite(), keys: &keys, order: None };
     let mut out = std::io::sink();
     let outgoing = Outgoing::new(&mut out, study.suite());
-    Ok(deidentify(input, outgoing, &terms, &mut Assessor::new(spec()), &job)?.input.records)
+    Ok(deidentify(input, outgoing, &terms, &mut Assessor::new(spec()), None, &job)?.input.records)
 }
 
 /// User and system time of this process, in seconds (proc(5)).

@@ -7,36 +7,33 @@
 
 use std::cell::OnceCell;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
-use medveil_deid_core::account::Amendments;
+use medveil_decisions::Withheld;
 use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::flat::Sink;
-use medveil_deid_core::identity::PatientIndex;
-use medveil_deid_core::job::Counts;
-use medveil_deid_core::plan::{Invalid, Match, Plan};
+use medveil_deid_core::plan::{Invalid, Plan};
 use medveil_deid_core::refusers::Refusers;
 use medveil_deid_core::relabel::{Labeller, is_waiting};
 use medveil_deid_core::study::{Record, Study};
 
 use self::cache::FieldCache;
 use self::repeats::{Repeats, Replaced};
-use self::reports::Report;
+use self::reports::OpenReport;
 use crate::fault::{Fault, MessageError, PlanFault};
 use crate::flat::Flattener;
 use crate::letters::Letters;
-use crate::message::{Line, MARK, Message, is_of_batch};
+use crate::message::{Line, MARK, Message, is_of_batch, line_ends};
 use crate::named::named;
+use crate::notices::Notices;
 use crate::observation::OwnIdentifiers;
 use crate::people::{self, Person, Seen};
 use crate::place::Place;
 use crate::recode::{self, Recoder};
 use crate::rules::Rules;
 use crate::separators::Separators;
-use crate::tally::Tally;
 use crate::{identity, kept, relabel};
 
-mod amendments;
 mod cache;
 mod fields;
 mod prefetch;
@@ -45,27 +42,23 @@ mod reports;
 mod results;
 mod values;
 
-pub(crate) use self::fields::special_fields;
 pub(crate) use self::prefetch::PREFETCHED;
 
 /// A plan's rules for messages, bound to a study. Threads share it, and each thread has its own
 /// [`Scratch`].
 pub struct Executor {
-    rules: Rules,
+    pub(crate) rules: Rules,
     invalid: Invalid,
-    plan_rules: usize,
     recoder: Option<Recoder>,
     labeller: Option<Labeller>,
     refusers: Refusers,
-    amendments: Option<Arc<Amendments>>,
     pub(crate) sink: Option<Sink>,
-    patients: Option<Arc<PatientIndex>>,
     repeats: Option<Repeats>,
     /// Whether the lines around messages are written. They are only if no message is dropped or
     /// moved.
     keeps_batches: bool,
     /// The encoding that the user names.
-    letters: Option<Letters>,
+    pub(crate) letters: Option<Letters>,
     /// The fields in which a released message kept an identifier.
     pub(crate) kept: AtomicU32,
     content: Mutex<ContentTally>,
@@ -86,15 +79,15 @@ pub struct Scratch {
     cache: FieldCache,
     /// Fingerprints of values that contain no identifier.
     harmless: Vec<u64>,
-    pub(crate) tally: Tally,
+    pub(crate) notices: Notices,
     pub(crate) flat: Flattener,
     content: ContentTally,
 }
 
 impl Scratch {
-    /// The counts of everything processed with this memory so far.
-    pub fn tally(&self) -> &Tally {
-        &self.tally
+    /// What was noticed in all messages that were processed with this memory.
+    pub fn notices(&self) -> &Notices {
+        &self.notices
     }
 }
 
@@ -118,25 +111,17 @@ impl Executor {
         letters: Option<Letters>,
     ) -> Result<Executor, PlanFault> {
         let rules = Rules::new(plan, study, false)?;
-        let drops = |rule: &medveil_deid_core::plan::Rule| {
-            rule.action.drops_records() && matches!(rule.matcher, Match::Kind(_) | Match::Hl7(_))
-        };
         Ok(Executor {
             kept: AtomicU32::new(0),
             content: Mutex::default(),
-            rules,
             invalid: plan.head.invalid,
-            plan_rules: plan.rules.len(),
             recoder: None,
-            amendments: None,
             labeller: None,
             refusers: study.refusers().clone(),
             sink: None,
-            patients: study.patients().cloned(),
-            repeats: study.links_numbers(plan).then(|| Repeats::new(plan)),
-            keeps_batches: !plan.shuffles()
-                && !plan.rules.iter().any(drops)
-                && study.refusers().is_empty(),
+            repeats: rules.links_numbers.then(|| Repeats::new(plan)),
+            keeps_batches: rules.allows_batches && study.refusers().is_empty(),
+            rules,
             letters,
         })
     }
@@ -198,15 +183,12 @@ impl Executor {
 
     /// Creates the working memory for one thread.
     pub fn scratch(&self) -> Scratch {
-        let mut scratch = Scratch { harmless: vec![0; SEEN], ..Scratch::default() };
-        scratch.tally.rules = vec![Counts::default(); self.plan_rules];
-        scratch.tally.met = vec![false; self.plan_rules];
-        scratch
+        Scratch { harmless: vec![0; SEEN], ..Scratch::default() }
     }
 
     /// Applies the plan to one message with the text around it, and appends the result to
-    /// `out`. Returns `false` and appends nothing if a rule drops the message. `scratch` must come
-    /// from this executor.
+    /// `out`. If the message stays behind, it returns the reason and appends nothing. `scratch`
+    /// must come from this executor.
     ///
     /// # Errors
     /// The fault of the message, with its line and place. Nothing is appended then.
@@ -216,7 +198,7 @@ impl Executor {
         record: &Record<'_>,
         scratch: &mut Scratch,
         out: &mut Vec<u8>,
-    ) -> Result<bool, MessageError> {
+    ) -> Result<Option<Withheld>, MessageError> {
         let (start, content) = (out.len(), scratch.content);
         let mut lines = std::mem::take(&mut scratch.lines);
         let done =
@@ -224,13 +206,12 @@ impl Executor {
         let done = done.and_then(|message| self.clean(&message, &lines, record, scratch, out));
         scratch.lines = lines;
         match done {
-            Ok(true) => Ok(true),
-            Ok(false) => {
+            Ok(None) => Ok(None),
+            Ok(reason) => {
                 out.truncate(start);
-                scratch.tally.dropped += 1;
-                // A rule has dropped it on purpose.
+                // It stays behind on purpose, so its content is no loss.
                 scratch.content = content;
-                Ok(false)
+                Ok(reason)
             }
             Err((at, place, fault)) => {
                 out.truncate(start);
@@ -247,34 +228,24 @@ impl Executor {
         record: &Record<'_>,
         scratch: &mut Scratch,
         out: &mut Vec<u8>,
-    ) -> Result<bool, (usize, Option<Place>, Fault)> {
+    ) -> Result<Option<Withheld>, (usize, Option<Place>, Fault)> {
         let is_patient = |line: &&Line| message.is(line, b"PID");
         let start = out.len();
         scratch.replaced.clear();
-        scratch.cache.effects.counts.clear();
         scratch.flat.segments.clear();
         self.read_patients(message, lines.iter().filter(is_patient), scratch);
-        let mut patients = scratch.people.iter().map(|seen| &seen.id);
-        if patients.any(|id| self.refusers.contains(id) || is_waiting(self.labeller.as_ref(), id)) {
-            return Ok(false);
+        if let Some(reason) = scratch.people.iter().filter_map(|seen| self.reason(&seen.id)).min() {
+            return Ok(Some(reason));
         }
         if self.rules.actions.iter().any(|action| action.cleans_text) {
             record.tell(|| named(message, lines));
         }
         scratch.occurrences.clear();
         scratch.occurrences.resize(self.rules.actions.len(), 0);
-        let mut subject = scratch.people.first().map(|seen| seen.id.clone()).unwrap_or_default();
-        if scratch.people.is_empty() {
-            // A message without a patient is treated as a patient of its own. Its control id
-            // determines the shift of its dates.
-            let control = lines.iter().find(|line| message.name(line) == Some(*b"MSH"));
-            let control = control.map(|line| {
-                let [.., control] = message.fields::<10>(line);
-                &message.bytes[control]
-            });
-            let control = control.unwrap_or_default();
-            subject = String::from_utf8_lossy(control).into_owned();
-        }
+        let subject = match scratch.people.first() {
+            Some(seen) => seen.id.clone(),
+            None => people::control_id(message, lines),
+        };
         let bytes = message.bytes;
         // Blank lines and a byte-order mark before a message do not belong to it.
         let copied = bytes.len() - unmarked(bytes).len();
@@ -290,7 +261,7 @@ impl Executor {
             misplaced: 0,
             lines,
             own: OnceCell::new(),
-            report: Report::default(),
+            open: OpenReport::default(),
         };
         let (mut patients, mut segments) = (0, Vec::new());
         for (number, line) in lines.iter().enumerate() {
@@ -299,7 +270,7 @@ impl Executor {
                 if self.invalid == Invalid::Fail {
                     return Err((line.start, None, Fault::NoSegment));
                 }
-                walk.scratch.tally.invalid += 1;
+                walk.scratch.notices.stray_lines += 1;
                 walk.skip(line, next);
                 continue;
             };
@@ -309,7 +280,6 @@ impl Executor {
             }
             let rule = self.rules.segment(&name);
             if rule.goes || !self.keeps_batches && is_of_batch(&name) {
-                walk.scratch.tally.unmatched += u64::from(rule.goes);
                 walk.skip(line, next);
                 continue;
             }
@@ -332,7 +302,7 @@ impl Executor {
                     patients += 1;
                 }
                 Ok(()) => {}
-                Err((_, Stop::Dropped)) => return Ok(false),
+                Err((_, Stop::Dropped)) => return Ok(Some(Withheld::Rule)),
                 Err((field, Stop::Fault(at, fault))) => {
                     let place = Place { segment: name, field, component: 0, subcomponent: 0 };
                     return Err((at, Some(place), fault));
@@ -357,7 +327,6 @@ impl Executor {
                 }
             }
             if let Some(segment) = recoded {
-                self.amend(message, &out[range.clone()], &segment);
                 out.splice(range, segment);
             }
         }
@@ -378,12 +347,21 @@ impl Executor {
                 &scratch.flat.visits,
                 labeller,
             );
-            self.amend(message, &out[start..], &new);
             out.splice(start.., new);
         }
-        scratch.tally.written += 1;
-        scratch.tally.most = larger(scratch.tally.most, self.cost(&scratch.occurrences));
-        Ok(true)
+        scratch.notices.add_loss(self.cost(&scratch.occurrences));
+        Ok(None)
+    }
+
+    /// The reason why the messages of a patient stay behind.
+    fn reason(&self, patient: &str) -> Option<Withheld> {
+        if self.refusers.has_withdrawn(patient) {
+            Some(Withheld::Withdrawn)
+        } else if self.refusers.is_dropped(patient) {
+            Some(Withheld::Followed)
+        } else {
+            is_waiting(self.labeller.as_ref(), patient).then_some(Withheld::Waiting)
+        }
     }
 
     /// Reads the patients of a message, unless the message before it had the same one.
@@ -405,23 +383,12 @@ impl Executor {
         scratch.cache.patient += 1;
         scratch.patient_segment = only.map(|segment| (segment.to_vec(), separators, letters));
         let seen = |line: &Line| {
-            let fields = message.fields(line);
-            let mention =
-                self.patients.as_ref().and_then(|_| identity::mention_for_lookup(message, &fields));
-            let id = match self.patients.as_ref().zip(mention.as_ref()) {
-                Some((index, mention)) => index.subject(mention).to_owned(),
-                None => people::identity(message, &fields),
-            };
+            let (id, mention) = identity::look_up(message, line, self.rules.patients.as_deref());
             let raw = recode::attributes(&message.with_bytes(line.of(message.bytes)));
             let (released, released_segment) = (Person::default(), Vec::new());
             Seen { id, mention, raw, released, kept: 0, released_segment }
         };
         scratch.people = lines.map(seen).collect();
-    }
-
-    /// Whether an action changes only parts of a text, which must keep its lines.
-    fn cleans_text(&self, action: u16) -> bool {
-        self.rules.actions[usize::from(action)].cleans_text
     }
 
     /// The privacy loss of a message in which each action has changed this many values. Each value
@@ -446,19 +413,6 @@ fn unmarked(bytes: &[u8]) -> &[u8] {
     text.strip_prefix(MARK).map_or(text, unmarked)
 }
 
-pub(crate) fn larger(one: (u64, u64), other: (u64, u64)) -> (u64, u64) {
-    (one.0.max(other.0), one.1.max(other.1))
-}
-
-/// The number of line ends: a carriage return, a line feed or both together.
-pub(crate) fn line_ends(bytes: &[u8]) -> u64 {
-    let feeds = memchr::memchr_iter(b'\n', bytes).filter(|at| !bytes[..*at].ends_with(b"\r"));
-    (memchr::memchr_iter(b'\r', bytes).count() + feeds.count()) as u64
-}
-
-/// The shortest value that may contain an identifier.
-const SHORTEST: usize = 9;
-
 /// The number of remembered values; a power of two.
 const SEEN: usize = 4096;
 
@@ -480,7 +434,7 @@ struct Walk<'a, 'b> {
     /// The message's own identifiers, which results must not repeat.
     own: OnceCell<OwnIdentifiers>,
     /// The run of segments that was looked at last.
-    report: Report,
+    open: OpenReport,
 }
 
 /// The remainder of a value.

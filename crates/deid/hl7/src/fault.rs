@@ -20,6 +20,10 @@ pub enum Fault {
     #[error("invalid segment: expected three letters and the separator from MSH-1")]
     #[coded("hl7.segment", "该行不是有效的段：应以三个字母和 MSH-1 的分隔符开头")]
     NoSegment,
+    /// What is left of a message does not have its segments.
+    #[error("the message would have other segments after its rules were applied")]
+    #[coded("hl7.segment", "应用规则后，消息的段会与原消息不一致")]
+    Distorted,
     /// The end of a frame is missing.
     #[error("the message is truncated: its MLLP frame is not terminated")]
     #[coded("hl7.truncated", "消息不完整：MLLP 帧没有结束符")]

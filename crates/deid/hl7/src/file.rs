@@ -5,6 +5,7 @@ use std::io::Read;
 use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 
+use medveil_decisions::{FileAccount, Visited, Visitor};
 use medveil_deid_core::assess::{Assessor, Part, Spec};
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::{Counts, Job, Side};
@@ -15,10 +16,11 @@ use medveil_deid_core::{merkle, pipeline};
 
 use crate::batch::{self, Batch, Event};
 use crate::clean::{Executor, PREFETCHED, Scratch};
-use crate::fault::{FileError, MessageError};
+use crate::fault::{Fault, FileError, MessageError};
+use crate::fields::MessageFields;
+use crate::notices::Notices;
 use crate::people::{self, spec};
 use crate::records::{Block, Records};
-use crate::tally::Tally;
 
 /// The format, for receipts and reports.
 pub const FORMAT: &str = "hl7 v2";
@@ -35,22 +37,10 @@ pub struct Outcome {
     /// The numbers of the dropped messages, counted from 0, if the file is a part of another;
     /// otherwise empty.
     pub dropped_records: Vec<u64>,
-    /// The counts of the changes.
-    pub tally: Tally,
-}
-
-impl Outcome {
-    /// The changes of each rule of the plan; `None` stands for values that no rule matched.
-    pub fn rule_counts(&self) -> Vec<(Option<usize>, Counts)> {
-        let met =
-            self.tally.rules.iter().enumerate().filter(|(_, counts)| **counts != Counts::default());
-        let mut all: Vec<_> = met.map(|(rule, counts)| (Some(rule), *counts)).collect();
-        if self.tally.unmatched > 0 || self.tally.invalid > 0 {
-            let (removed, invalid) = (self.tally.unmatched, self.tally.invalid);
-            all.push((None, Counts { removed, invalid, ..Counts::default() }));
-        }
-        all
-    }
+    /// The values by the index of their rule; `None` stands for those that no rule matched. It is
+    /// empty without an account.
+    pub rules: Vec<(Option<usize>, Counts)>,
+    pub notices: Notices,
 }
 
 /// The settings for one file.
@@ -66,7 +56,7 @@ pub struct Terms<'a> {
 }
 
 /// Applies a plan to one file. The demographics of its patients are added to
-/// `patients`, whose spec is [`spec`].
+/// `patients`, whose spec is [`spec`]. `account` gets every message, unless this is a dry run.
 ///
 /// # Errors
 /// The first fault in source order, with its place. The output is then incomplete, and the caller
@@ -76,9 +66,12 @@ pub fn deidentify(
     mut outgoing: Outgoing<'_>,
     terms: &Terms<'_>,
     patients: &mut Assessor,
+    mut account: Option<FileAccount<'_>>,
     job: &Job<'_>,
 ) -> Result<Outcome, FileError> {
-    let scratches: Mutex<Vec<Scratch>> = Mutex::default();
+    let executor = terms.executor;
+    let workers: Mutex<Vec<Worker<'_>>> = Mutex::default();
+    let visitors = account.as_ref().map(|account| account.visitors());
     let spec = spec();
     let mut tree = Builder::new(terms.suite);
     let (mut bytes_in, mut dropped_records) = (0, Vec::new());
@@ -89,11 +82,16 @@ pub fn deidentify(
         || if job.check().is_err() { Err(FileError::Interrupted) } else { source.next_block() },
         |block: Block| {
             // A panicking thread ends the whole run, so the lock is never poisoned here.
-            let spare = scratches.lock().ok().and_then(|mut all| all.pop());
-            let mut scratch = spare.unwrap_or_else(|| terms.executor.scratch());
-            let done = process(&block, terms, &mut scratch, &spec);
-            if let Ok(mut all) = scratches.lock() {
-                all.push(scratch);
+            let spare = workers.lock().ok().and_then(|mut all| all.pop());
+            let mut worker = spare.unwrap_or_else(|| Worker {
+                scratch: executor.scratch(),
+                visitor: visitors.as_ref().map(|visitor| {
+                    visitor(Box::new(MessageFields::new(&executor.rules, executor.letters)))
+                }),
+            });
+            let done = process(&block, terms, &mut worker, &spec);
+            if let Ok(mut all) = workers.lock() {
+                all.push(worker);
             }
             done
         },
@@ -104,6 +102,9 @@ pub fn deidentify(
             tree.extend(&done.leaves_in);
             bytes_in += done.bytes_in;
             patients.absorb(done.part);
+            if let Some(account) = &mut account {
+                account.add(done.visited);
+            }
             (job.progress)(done.bytes_in);
             outgoing
                 .records(&done.out, &done.ends, &done.leaves_out, &done.ranks)
@@ -111,10 +112,10 @@ pub fn deidentify(
         },
     )?;
     let output = outgoing.finish_on(job.threads).map_err(FileError::Write)?;
-    let mut tally = Tally::default();
-    for scratch in scratches.into_inner().unwrap_or_default() {
-        tally.add(&scratch.tally);
-        terms.executor.add_content(&scratch);
+    let mut notices = Notices::default();
+    for Worker { scratch, .. } in workers.into_inner().unwrap_or_default() {
+        notices.add(&scratch.notices);
+        executor.add_content(&scratch);
     }
     let records_in = tree.count();
     if records_in == 0 {
@@ -126,8 +127,23 @@ pub fn deidentify(
         output,
         dropped,
         dropped_records,
-        tally,
+        rules: account.map(|account| rule_counts(account, &notices)).unwrap_or_default(),
+        notices,
     })
+}
+
+/// Ends an account. It shows that a value is gone, but not that its action could not read it.
+fn rule_counts(account: FileAccount<'_>, notices: &Notices) -> Vec<(Option<usize>, Counts)> {
+    let mut rules = account.finish().to_list();
+    for (rule, counts) in &mut rules {
+        let unreadable = match rule {
+            Some(rule) => notices.unreadable.get(rule).copied().unwrap_or_default(),
+            None => notices.stray_lines,
+        };
+        counts.invalid = unreadable.min(counts.removed);
+        counts.removed -= counts.invalid;
+    }
+    rules
 }
 
 /// The Merkle root of a file over its messages, with leaves under `key`.
@@ -152,6 +168,12 @@ pub fn hash(
     Ok(Side::new(&tree, tree.count(), bytes))
 }
 
+/// The memory of one thread.
+struct Worker<'a> {
+    scratch: Scratch,
+    visitor: Option<Visitor<'a>>,
+}
+
 /// The results for one block.
 struct BlockResult {
     out: Vec<u8>,
@@ -164,13 +186,14 @@ struct BlockResult {
     dropped: Vec<u64>,
     batch: Vec<Event>,
     part: Part,
+    visited: Visited,
     bytes_in: u64,
 }
 
 fn process(
     block: &Block,
     terms: &Terms<'_>,
-    scratch: &mut Scratch,
+    Worker { scratch, visitor }: &mut Worker<'_>,
     spec: &Spec,
 ) -> Result<BlockResult, FileError> {
     let Terms { executor, keys, order, .. } = terms;
@@ -184,6 +207,7 @@ fn process(
         // A part of a file has only parts of its batches.
         batch: if keys.kinds.is_some() { Vec::new() } else { batch::events(block) },
         part: Part::new(spec),
+        visited: Visited::default(),
         bytes_in: block.bytes.len() as u64,
     };
     let records = Vec::from_iter(block.records());
@@ -196,7 +220,9 @@ fn process(
         let record = keys.noise.record(number, done.leaves_in[n]);
         let fail =
             |error: MessageError| FileError::Message { line: block.line(n) + error.line, error };
-        let written = executor.message(bytes, &record, scratch, &mut done.out).map_err(fail)?;
+        let start = done.out.len();
+        let withheld = executor.message(bytes, &record, scratch, &mut done.out).map_err(fail)?;
+        let written = withheld.is_none();
         for (at, seen) in scratch.people.iter().enumerate() {
             let index = number.wrapping_mul(1 << 20).wrapping_add(at as u64);
             people::observe(seen, written, index, &mut done.part);
@@ -204,20 +230,30 @@ fn process(
                 executor.kept.fetch_or(seen.kept, Ordering::Relaxed);
             }
         }
-        if !written {
+        if let Some(reason) = withheld {
             if keys.kinds.is_some() {
                 done.dropped.push(n as u64);
             }
+            if let Some(visitor) = visitor {
+                visitor.withheld(&record, bytes, reason);
+            }
             continue;
         }
-        if let Some(order) = order {
-            if !matches!(done.out.last(), Some(b'\r' | b'\n')) {
-                done.out.push(b'\r');
-            }
-            done.ranks.push(order.rank(keys.noise.place(number)));
+
+        // Without a line end, a message would run into the next one.
+        let is_last = order.is_none() && block.is_last && n + 1 == records.len();
+        if !is_last && !matches!(done.out.last(), Some(b'\r' | b'\n')) {
+            done.out.push(b'\r');
         }
+        done.ranks.extend(order.map(|order| order.rank(keys.noise.place(number))));
         done.ends.push(done.out.len());
+        if let Some(visitor) = visitor {
+            visitor.released(&record, [bytes, &done.out[start..]], Vec::new()).map_err(|_| {
+                fail(MessageError { line: 0, place: String::new(), fault: Fault::Distorted })
+            })?;
+        }
     }
+    done.visited = visitor.as_mut().map(Visitor::take).unwrap_or_default();
     if let Some(sink) = &executor.sink {
         scratch.flat.rows.flush(sink);
     }

@@ -4,7 +4,9 @@ use std::borrow::Cow;
 use std::io::Read;
 use std::ops::Range;
 
-use medveil_deid_core::identity::{Demographics, Identifier, Linker, Mention, Origin};
+use medveil_deid_core::identity::{
+    Demographics, Identifier, Linker, Mention, Origin, PatientIndex,
+};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 
@@ -12,7 +14,7 @@ use crate::escape;
 use crate::letters::Letters;
 use crate::message::{Line, Message};
 use crate::model::kind_of_number;
-use crate::people::{Fields, number, pieces};
+use crate::people::{Fields, identity, number, pieces};
 use crate::recent::RecentSegments;
 use crate::records::Records;
 
@@ -61,9 +63,21 @@ pub(crate) fn mention(message: &Message<'_>, fields: &Fields) -> Option<Mention>
     Mention::new(own_identifiers(message, fields), demographics(message, fields))
 }
 
-/// The same patient, to be looked up in a finished index.
-pub(crate) fn mention_for_lookup(message: &Message<'_>, fields: &Fields) -> Option<Mention> {
-    Mention::for_lookup(own_identifiers(message, fields), || demographics(message, fields))
+/// The canonical id of the patient in a PID segment, with all identifiers if there is an index.
+pub(crate) fn look_up(
+    message: &Message<'_>,
+    line: &Line,
+    index: Option<&PatientIndex>,
+) -> (String, Option<Mention>) {
+    let fields = message.fields(line);
+    let mention = index.and_then(|_| {
+        Mention::for_lookup(own_identifiers(message, &fields), || demographics(message, &fields))
+    });
+    let id = match index.zip(mention.as_ref()) {
+        Some((index, mention)) => index.subject(mention).to_owned(),
+        None => identity(message, &fields),
+    };
+    (id, mention)
 }
 
 fn demographics(message: &Message<'_>, fields: &Fields) -> Demographics {

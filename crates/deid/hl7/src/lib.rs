@@ -24,11 +24,14 @@
 //! | `message`, `people`, `named` | the parts of a message; its patient; its identifiers |
 //! | `identity` | identifiers with their issuers, and merges |
 //! | [`model`], `rules`, `place` | the treatment of each field, by the standard and by the plan |
+//! | `derivation`, `result_rule`, `report` | an action on a value; OBX-5; texts of several lines |
+//! | `attributes`, `required` | what local recoding covers; the constants of required fields |
 //! | `clean`, `recode`, `relabel` | the new message; the labels of its patient and visit |
+//! | `fields` | a message and its release for the checker, which does not use those three |
 //! | `flat` | its rows for the measure of risk |
 //! | `observation` | the kind of a value in OBX-5 |
 //! | `survey`, `reading` | the kinds of identifiers in messages; single values |
-//! | `tally`, `content`, `fault` | the counts of a run; the fields with medicine; errors |
+//! | `notices`, `content`, `fault` | what warnings need; the fields with medicine; errors |
 //!
 //! ```
 //! use medveil_deid_core::plan::Plan;
@@ -58,11 +61,14 @@
 //! assert_eq!(out, b"MSH|^~\\&|LAB\rPID|1||9||\"\"||1980\r");
 //! ```
 
+mod attributes;
 mod batch;
 mod clean;
 mod content;
+mod derivation;
 mod escape;
 mod fault;
+mod fields;
 mod file;
 mod flat;
 mod identity;
@@ -71,6 +77,7 @@ mod letters;
 mod message;
 pub mod model;
 mod named;
+mod notices;
 mod observation;
 mod people;
 mod place;
@@ -79,15 +86,18 @@ mod recent;
 mod recode;
 mod records;
 mod relabel;
+mod report;
 mod required;
+mod result_rule;
 mod rules;
 mod separators;
 mod survey;
-mod tally;
 
+pub use attributes::recoded_attributes;
 pub use batch::check_batches;
 pub use clean::{Executor, Scratch};
 pub use fault::{Fault, FileError, MessageError, PlanFault, RuleFault};
+pub use fields::MessageFields;
 pub use file::{FORMAT, Outcome, Terms, deidentify, hash};
 pub use flat::read_patients;
 pub use identity::{link, link_new};
@@ -95,12 +105,13 @@ pub use letters::Letters;
 pub use message::is_message;
 pub use named::new_people;
 pub use named::people;
+pub use notices::Notices;
 pub use people::spec;
 pub use place::{Place, PlaceError};
 pub use reading::{DecodedSegment, Reading};
 pub use recent::RecentSegments;
-pub use recode::{Recoder, recoded_attributes};
-pub use records::split;
+pub use recode::Recoder;
+pub use records::{records, split};
+pub use rules::Rules;
 pub use separators::Separators;
 pub use survey::{first_damage, scan};
-pub use tally::Tally;

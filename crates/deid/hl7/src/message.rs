@@ -212,6 +212,12 @@ pub(crate) fn find_lines(bytes: &[u8], lines: &mut Vec<Line>) {
     }
 }
 
+/// The number of line ends: a carriage return, a line feed or both together.
+pub(crate) fn line_ends(bytes: &[u8]) -> u64 {
+    let feeds = memchr::memchr_iter(b'\n', bytes).filter(|at| !bytes[..*at].ends_with(b"\r"));
+    (memchr::memchr_iter(b'\r', bytes).count() + feeds.count()) as u64
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -11,10 +11,10 @@ use medveil_deid_core::assess::{ColumnSpec, Part, Spec, Whose};
 use medveil_deid_core::identity::Mention;
 use medveil_deid_core::kind::Kind;
 
+use crate::attributes::ATTRIBUTES;
 use crate::escape;
-use crate::message::{Message, find};
+use crate::message::{Line, Message, find};
 use crate::model::kind_of_number;
-use crate::recode::ATTRIBUTES;
 
 /// The kinds of numbers that identify a patient, the best first. A number without a type counts as
 /// the first kind.
@@ -34,6 +34,14 @@ pub(crate) fn identity(message: &Message<'_>, fields: &Fields) -> String {
         read(message, pieces(message, repetition, message.separators.component).next()?)
     };
     FIELDS.into_iter().find_map(value).unwrap_or_default()
+}
+
+/// The control id of a message. One without a patient is treated as a patient of its own, so this
+/// determines the shift of its dates.
+pub(crate) fn control_id(message: &Message<'_>, lines: &[Line]) -> String {
+    let header = lines.iter().find(|line| message.is(line, b"MSH"));
+    let control = header.map(|line| message.fields::<10>(line)[9].clone()).unwrap_or_default();
+    String::from_utf8_lossy(&message.bytes[control]).into_owned()
 }
 
 /// The repetition of a field that has the best number.

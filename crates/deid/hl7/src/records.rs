@@ -9,9 +9,8 @@ use std::ops::Range;
 
 use medveil_deid_core::job::Job;
 
-use crate::clean::line_ends;
 use crate::fault::FileError;
-use crate::message::{FRAME, MARK};
+use crate::message::{FRAME, MARK, line_ends};
 
 /// Whole records, in source order.
 pub(crate) struct Block {
@@ -22,6 +21,8 @@ pub(crate) struct Block {
     pub first: u64,
     /// The line of the first record, counted from 1.
     pub first_line: u64,
+    /// Whether the file ends with it.
+    pub is_last: bool,
 }
 
 impl Block {
@@ -87,7 +88,13 @@ impl<R: Read> Records<R> {
         if self.done {
             starts = record_starts(&bytes);
         }
-        let block = Block { starts, first: self.next, first_line: self.next_line, bytes };
+        let block = Block {
+            starts,
+            first: self.next,
+            first_line: self.next_line,
+            is_last: self.done,
+            bytes,
+        };
         if let Some(at) = block.records().position(|record| record.len() > self.limit) {
             return Err(FileError::TooLong { line: block.line(at), limit: self.limit });
         }
@@ -95,6 +102,24 @@ impl<R: Read> Records<R> {
         self.next_line += line_ends(&block.bytes);
         Ok(Some(block))
     }
+}
+
+/// The records of a file, one after the other. It holds one block of them at a time.
+pub fn records<R: Read>(
+    input: R,
+    job: &Job<'_>,
+) -> impl Iterator<Item = Result<Vec<u8>, FileError>> + use<R> {
+    let mut source = Some(Records::new(input, job));
+    let blocks = std::iter::from_fn(move || {
+        let block = source.as_mut()?.next_block().transpose()?;
+        // After an error, the start of the next record is unknown.
+        source.take_if(|_| block.is_err());
+        Some(block)
+    });
+    blocks.flat_map(|block| match block {
+        Ok(block) => Vec::from_iter(block.records().map(|record| Ok(record.to_vec()))),
+        Err(error) => vec![Err(error)],
+    })
 }
 
 /// The records of a whole file: the bytes of each message, with the text around it. They are the
@@ -150,7 +175,7 @@ fn with_headers(bytes: &[u8], mut start: usize) -> usize {
 mod tests {
     use super::*;
 
-    fn records(bytes: &[u8]) -> Vec<&[u8]> {
+    fn slices(bytes: &[u8]) -> Vec<&[u8]> {
         split(bytes).into_iter().map(|range| &bytes[range]).collect()
     }
 
@@ -162,7 +187,7 @@ mod tests {
             b"BHS|^~\\&|A\nMSH|^~\\&|C\nPID|1",
             b"\xef\xbb\xbfMSH|^~\\&|D\rBTS|1\rFTS|2\r",
         ];
-        assert_eq!(records(&parts.concat()), parts);
-        assert_eq!(records(b"PID|1\rMSHA|1"), [b"PID|1\rMSHA|1"]);
+        assert_eq!(slices(&parts.concat()), parts);
+        assert_eq!(slices(b"PID|1\rMSHA|1"), [b"PID|1\rMSHA|1"]);
     }
 }

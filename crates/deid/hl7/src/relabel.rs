@@ -12,7 +12,10 @@ use crate::message::{Line, Message, find_lines, is_header, is_of_batch};
 use crate::model::{Field, Meaning, Model, Name};
 use crate::people::{pieces, read};
 use crate::recode::join;
-use crate::required::{MASKED, detail_placeholder, placeholder};
+use crate::required::{
+    DESCRIPTION, MASKED, UNKNOWN_CLASS, detail_placeholder, neutral_trigger, placeholder,
+    renumbered,
+};
 
 /// `visits` has the patient and the visit of each PID segment.
 pub(crate) fn message(
@@ -82,10 +85,8 @@ impl Rewriter<'_> {
                 _ if range.is_empty() => Vec::new(),
                 (_, DESCRIPTION) if is_entry && label != Label::Same => Vec::new(),
                 (_, DESCRIPTION) if is_entry => self.copy(range),
-                // A gap in the numbers would show the omission.
                 (_, 1) if is_entry && omitted > 0 => {
-                    let number = text(1).parse().unwrap_or(0_usize).saturating_sub(omitted);
-                    number.max(1).to_string().into_bytes()
+                    renumbered(&text(1), omitted).to_string().into_bytes()
                 }
                 (Some(field), _) if is_concealed && self.is_detail(number, field) => {
                     self.or_placeholder(number, Vec::new())
@@ -106,7 +107,7 @@ impl Rewriter<'_> {
     /// The field that says what the segment is about. The standard requires it.
     fn main_field(&self, range: &Range<usize>, label: &Label) -> Vec<u8> {
         match label {
-            Label::Hidden if &self.name == b"PV1" => b"U".into(),
+            Label::Hidden if &self.name == b"PV1" => UNKNOWN_CLASS.into(),
             Label::Hidden => MASKED.join(&self.message.separators.component),
             _ => self.coded(range, label),
         }
@@ -150,16 +151,14 @@ impl Rewriter<'_> {
         }
     }
 
-    /// An admission or a registration would tell a hidden type of visit. Each becomes an update,
-    /// which has the same segments.
     fn trigger(&self, range: &Range<usize>) -> Vec<u8> {
-        let is_hidden = || {
-            !self.class.is_empty()
-                && self.labels.get(Fact::VisitType, &self.code(self.class)) == Label::Hidden
-        };
-        self.map(range, self.message.separators.component, |_, part| match &self.copy(part)[..] {
-            b"A01" | b"A04" if is_hidden() => b"A08".into(),
-            other => other.into(),
+        let is_hidden = !self.class.is_empty()
+            && self.labels.get(Fact::VisitType, &self.code(self.class)) == Label::Hidden;
+        if !is_hidden {
+            return self.copy(range);
+        }
+        self.map(range, self.message.separators.component, |_, part| {
+            neutral_trigger(&self.message.bytes[part.clone()]).into()
         })
     }
 
@@ -226,6 +225,3 @@ impl Rewriter<'_> {
         self.message.bytes[range.clone()].to_vec()
     }
 }
-
-/// The field of DG1 and PR1 that names the code, or stands for it.
-const DESCRIPTION: usize = 4;

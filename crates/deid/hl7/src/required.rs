@@ -1,4 +1,4 @@
-//! The constants that stand in required fields whose values are removed.
+//! What stands in required fields whose values are removed, or would reveal a label.
 //!
 //! A receiver may reject a message that lacks such a field. None of the constants depends on the
 //! value that it replaces.
@@ -13,6 +13,23 @@ pub(crate) const NULL: &str = "\"\"";
 
 /// What a required date holds when it is removed.
 pub(crate) const NO_DATE: &str = "19000101000000";
+
+/// The class of a patient whose type of visit is hidden (HL7 table 0004).
+pub(crate) const UNKNOWN_CLASS: &[u8] = b"U";
+
+/// A part of MSH-9 or EVN-1 in a message whose type of visit is hidden. An admission or a
+/// registration would tell it. Each becomes an update, which has the same segments.
+pub(crate) fn neutral_trigger(part: &[u8]) -> &[u8] {
+    if matches!(part, b"A01" | b"A04") { b"A08" } else { part }
+}
+
+/// The set id of an entry after so many omitted ones. A gap would show the omission.
+pub(crate) fn renumbered(set_id: &str, omitted: usize) -> usize {
+    set_id.parse().unwrap_or(0_usize).saturating_sub(omitted).max(1)
+}
+
+/// The field of DG1 and PR1 that names the code, or stands for it.
+pub(crate) const DESCRIPTION: usize = 4;
 
 /// The constant for a field that HL7 v2.5.1 requires; `None` for an optional field.
 pub(crate) fn placeholder(segment: &Name, field: usize) -> Option<&'static str> {

@@ -6,20 +6,31 @@
 //! that assigned it.
 
 use std::collections::HashMap;
+use std::ops::Range;
+use std::sync::Arc;
 
 use medveil_deid_core::action::{
     Change, Effect, GENERALIZE, Method, Reads, RowFilter, Site, Takes, Transform,
 };
+use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::loss::Loss;
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
 use medveil_deid_core::study::Study;
 
-use crate::clean::special_fields;
+use crate::content::content_kind;
 use crate::fault::{PlanFault, RuleFault};
-use crate::model::{Field, Meaning, Model, NUMBERS, Name, Part};
+use crate::flat::Segment;
+use crate::letters::Letters;
+use crate::message::Message;
+use crate::model::{
+    Field, Meaning, Model, NUMBERS, Name, Part, has_published_date, kind_of_number,
+};
+use crate::people::pieces;
 use crate::place::Place;
-use crate::recode;
+use crate::required::NULL;
+use crate::separators::Separators;
+use crate::{attributes, escape};
 
 /// The treatment of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -41,6 +52,9 @@ pub(crate) struct Decision {
 /// Stands for no rule.
 pub(crate) const NO_RULE: u16 = u16::MAX;
 
+/// The shortest value that may contain an identifier.
+pub(crate) const SHORTEST: usize = 9;
+
 /// The format that a value must have to be valid for its type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
@@ -57,6 +71,11 @@ pub(crate) struct PartRule {
     pub decision: Decision,
     /// The treatment if the component before it is empty.
     pub alone: Decision,
+    /// Its kind in both cases.
+    pub kind: Option<Kind>,
+    pub kind_alone: Option<Kind>,
+    /// Whether it belongs to the structure of the message, which no rule governs.
+    pub is_structure: bool,
     /// Whether it describes the value beside it, and is removed with that value.
     pub beside: bool,
     /// Whether it describes a subcomponent beside it, within its component.
@@ -95,6 +114,23 @@ impl FieldRule {
         let first = self.parts.iter().flatten().chain(&self.beyond).next();
         first.map_or(Decision { fate: Fate::Remove, rule: NO_RULE }, |part| part.decision)
     }
+
+    /// The rules for the parts of a repetition. Those of a number may depend on its type.
+    #[inline]
+    pub fn parts_of(
+        &self,
+        message: &Message<'_>,
+        repetition: Range<usize>,
+        component: u8,
+    ) -> &Parts {
+        if self.numbers.is_empty() {
+            return &self.parts;
+        }
+        let ty = pieces(message, repetition, component).nth(4);
+        let kind = ty.and_then(|ty| kind_of_number(&message.bytes[ty]));
+        let found = self.numbers.iter().find(|(number, _)| Some(*number) == kind);
+        found.map_or(&self.parts, |(_, parts)| parts)
+    }
 }
 
 /// The treatment of a segment: the indexes of its fields' rules in [`Rules::fields`].
@@ -104,16 +140,30 @@ pub(crate) struct SegmentRule {
     pub beyond: u16,
     /// Whether the segment is unknown and removed as a whole.
     pub goes: bool,
-    /// Its [`special_fields`].
+    /// The fields that need more than their rule, as one bit for each number.
     pub special: u64,
+    /// Its place among the segments that the standard or the plan names, from 1; 0 for any other.
+    pub number: usize,
+}
+
+impl SegmentRule {
+    /// The rule of the field with this number, counted from 1.
+    #[inline]
+    pub fn field(&self, number: usize) -> u16 {
+        self.fields.get(number - 1).copied().unwrap_or(self.beyond)
+    }
 }
 
 /// An action bound to the study and a kind.
 pub(crate) struct Prepared {
     pub transform: Box<dyn Transform>,
     pub by_value: bool,
+    /// Whether it draws noise, which depends on the number of values that it has read before.
+    pub draws: bool,
     /// Whether it looks for the people whom the message names.
     pub cleans_text: bool,
+    /// Whether it may drop a message.
+    pub drops: bool,
     /// Whether it writes pseudonyms.
     pub is_token: bool,
     pub kind: Option<Kind>,
@@ -143,16 +193,25 @@ impl ValueRule {
     }
 }
 
-/// All decisions.
-pub(crate) struct Rules {
-    pub fields: Vec<FieldRule>,
-    pub actions: Vec<Prepared>,
+/// A plan's treatment of every field, with its actions bound to a study.
+pub struct Rules {
+    pub(crate) fields: Vec<FieldRule>,
+    pub(crate) actions: Vec<Prepared>,
     /// Sets of tests that select messages, each with the number of its rule.
-    pub filters: Vec<Vec<(usize, RowFilter)>>,
+    filters: Vec<Vec<(usize, RowFilter)>>,
     /// Rules for OBX-5, by the type that OBX-2 names.
     values: foldhash::HashMap<&'static [u8], ValueRule>,
     /// The kinds that the plan changes or removes.
-    pub hidden: Vec<Kind>,
+    pub(crate) hidden: Vec<Kind>,
+    pub(crate) patients: Option<Arc<PatientIndex>>,
+    /// Whether any rule drops messages.
+    pub(crate) drops: bool,
+    /// Whether the plan neither drops nor moves messages, so that their batches stay true.
+    pub(crate) allows_batches: bool,
+    /// Whether the plan asks for local recoding.
+    pub(crate) recodes: bool,
+    /// Whether a repeated identifier gets its pseudonym in kept fields.
+    pub(crate) links_numbers: bool,
     segments: Vec<Option<(Name, SegmentRule)>>,
     unknown: SegmentRule,
 }
@@ -166,18 +225,55 @@ fn slot(name: &Name) -> usize {
 }
 
 impl Rules {
+    /// If `is_recoded`, a patient's attributes are left [unpooled](Plan::prepare_unpooled).
+    ///
+    /// # Errors
+    /// A rule whose place is invalid or whose action cannot be bound.
     pub fn new(plan: &Plan, study: &Study, is_recoded: bool) -> Result<Rules, PlanFault> {
         Builder { is_recoded, ..Builder::new(plan, study)? }.build()
     }
 
+    #[inline]
+    pub(crate) fn field(&self, index: u16) -> &FieldRule {
+        &self.fields[usize::from(index)]
+    }
+
+    #[inline]
+    pub(crate) fn action(&self, index: u16) -> &Prepared {
+        &self.actions[usize::from(index)]
+    }
+
+    /// Whether the date of a field is moved.
+    pub(crate) fn shifts(&self, field: &FieldRule) -> bool {
+        matches!(field.main().fate, Fate::Apply(action) if self.action(action).shifts)
+    }
+
+    /// The first rule among a part's [filters](PartRule::filters) that drops the message of a value.
+    pub(crate) fn dropping_rule(
+        &self,
+        filters: u16,
+        raw: &[u8],
+        separators: &Separators,
+        letters: Letters,
+    ) -> Option<usize> {
+        // Two quotes state that a value was deleted.
+        if raw == NULL.as_bytes() {
+            return None;
+        }
+        let text = escape::read(raw, separators, letters);
+        let text = text.unwrap_or_else(|| String::from_utf8_lossy(raw));
+        let mut all = self.filters[usize::from(filters)].iter();
+        all.find(|(_, filter)| filter.drops(text.trim())).map(|(rule, _)| *rule)
+    }
+
     /// The rules for OBX-5 of a type.
-    pub fn value(&self, named: &[u8]) -> Option<&ValueRule> {
+    pub(crate) fn value(&self, named: &[u8]) -> Option<&ValueRule> {
         self.values.get(named)
     }
 
     /// The treatment of a segment.
     #[inline]
-    pub fn segment(&self, name: &Name) -> &SegmentRule {
+    pub(crate) fn segment(&self, name: &Name) -> &SegmentRule {
         let mut at = slot(name);
         while let Some((found, rule)) = &self.segments[at] {
             if found == name {
@@ -260,8 +356,8 @@ impl<'a> Builder<'a> {
             return Err(self.too_many());
         }
         let mut segments = vec![None; SLOTS];
-        for name in names {
-            let rule = self.segment(&name)?;
+        for (number, name) in (1..).zip(names) {
+            let rule = self.segment(&name, number)?;
             let mut at = slot(&name);
             while segments[at].is_some() {
                 at = (at + 1) % SLOTS;
@@ -275,10 +371,26 @@ impl<'a> Builder<'a> {
                 values.insert(ty.as_bytes(), self.value(field)?);
             }
         }
-        let unknown = self.segment(b"???")?;
+        let unknown = self.segment(b"???", 0)?;
         let hidden = Kind::ALL.iter().copied().filter(|kind| hides(self.plan, *kind)).collect();
-        let Builder { fields, actions, filters, .. } = self;
-        Ok(Rules { fields, actions, filters, values, hidden, segments, unknown })
+        let Builder { plan, study, fields, actions, filters, .. } = self;
+        let drops = plan.rules.iter().any(|rule| {
+            rule.action.drops_records() && matches!(rule.matcher, Match::Kind(_) | Match::Hl7(_))
+        });
+        Ok(Rules {
+            fields,
+            actions,
+            filters,
+            values,
+            hidden,
+            patients: study.patients().cloned(),
+            drops,
+            allows_batches: !drops && !plan.shuffles(),
+            recodes: plan.recodes_locally(),
+            links_numbers: study.links_numbers(plan),
+            segments,
+            unknown,
+        })
     }
 
     fn value(&mut self, field: Field) -> Result<ValueRule, PlanFault> {
@@ -308,7 +420,7 @@ impl<'a> Builder<'a> {
         PlanFault { rule, fault: RuleFault::TooMany }
     }
 
-    fn segment(&mut self, name: &Name) -> Result<SegmentRule, PlanFault> {
+    fn segment(&mut self, name: &Name, number: usize) -> Result<SegmentRule, PlanFault> {
         let known = Model::get().fields(name);
         let named = self.named(|place| place.segment == *name).map(|place| place.field).max();
         let place = |field| Place { segment: *name, field, component: 0, subcomponent: 0 };
@@ -327,7 +439,7 @@ impl<'a> Builder<'a> {
             self.fields[usize::from(*at)].whole.is_some_and(|whole| whole.fate == Fate::Remove)
         };
         let goes = known == 0 && fields.iter().chain([&beyond]).all(removed);
-        Ok(SegmentRule { fields, beyond, goes, special: special_fields(name) })
+        Ok(SegmentRule { fields, beyond, goes, special: special_fields(name), number })
     }
 
     fn named(&self, wanted: impl Fn(&Place) -> bool) -> impl Iterator<Item = &Place> {
@@ -439,12 +551,23 @@ impl<'a> Builder<'a> {
         let watched = self.watches && is_kept && !by_place && may_hide(part.meaning);
         let Part { beside, minor, .. } = part;
         let filters = self.filters(place, part)?;
-        Ok(PartRule { decision, alone, beside, minor, form, watched, filters })
+        Ok(PartRule {
+            decision,
+            alone,
+            kind: part.meaning.kind(),
+            kind_alone: part.alone.kind(),
+            is_structure: part.meaning == Meaning::Structure,
+            beside,
+            minor,
+            form,
+            watched,
+            filters,
+        })
     }
 
     /// Binds the rules that select messages by a value.
     fn filters(&mut self, place: &Place, part: Part) -> Result<Option<u16>, PlanFault> {
-        let kind = if let Meaning::Kind(kind) = part.meaning { Some(kind) } else { None };
+        let kind = part.meaning.kind();
         let mut filters = Vec::new();
         for (rule, found) in self.plan.filters() {
             let by_kind = kind.is_some_and(|kind| found.matcher == Match::Kind(kind));
@@ -477,7 +600,7 @@ impl<'a> Builder<'a> {
             Meaning::Kind(kind) => Some(kind),
             Meaning::Unknown | Meaning::Told => None,
         };
-        let recoded = recode::attribute_at(place).filter(|_| self.is_recoded);
+        let recoded = attributes::attribute_at(place).filter(|_| self.is_recoded);
         for (number, rule) in self.plan.rules.iter().enumerate() {
             let action = rule.action.method();
             let keeps = action.change == Change::Kept;
@@ -531,8 +654,10 @@ impl<'a> Builder<'a> {
             transform.map_err(|fault| PlanFault { rule, fault: RuleFault::Action(fault) })?;
         self.actions.push(Prepared {
             by_value: transform.reads() == Reads::Value,
+            draws: transform.reads() == Reads::Record && !transform.asks_who(),
             cleans_text: transform.asks_who(),
             transform,
+            drops: found.action.drops_records(),
             is_token: found.action.method().change.is_token(),
             kind,
             shifts: found.action.method().change == Change::Shifted,
@@ -547,6 +672,17 @@ impl<'a> Builder<'a> {
         self.bound.insert(binding, at);
         Ok(at)
     }
+}
+
+/// The fields of a segment that need more than their rule, as one bit for each number.
+fn special_fields(name: &Name) -> u64 {
+    let row = Segment::new(name, 0);
+    let special = (1..64).filter(|number| {
+        has_published_date(name, *number)
+            || content_kind(name, *number, b"").is_some()
+            || row.as_ref().is_some_and(|row| row.cell(*number).is_some())
+    });
+    special.map(|number| 1 << number).sum()
 }
 
 /// Whether a plan changes or removes any kind of direct identifier. A plan that keeps them all in

@@ -10,15 +10,6 @@ use super::{Stop, Walk};
 use crate::letters::Letters;
 use crate::separators::Separators;
 
-/// What has become of a value, in the order of the fields of `Counts`.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Counter {
-    Kept,
-    Changed,
-    Removed,
-    Invalid,
-}
-
 #[derive(Default)]
 pub(super) struct FieldCache {
     slots: Vec<Slot>,
@@ -28,22 +19,12 @@ pub(super) struct FieldCache {
     pub effects: Effects,
 }
 
-#[derive(Default)]
+#[derive(Clone, Copy, Default)]
 pub(super) struct Effects {
-    /// Rules of the plan, each with an outcome and its number.
-    pub counts: Vec<(u16, Counter, u64)>,
-    /// Whether it has depended on the patient's other numbers, or on still more.
+    /// Whether it has depended on the patient's other numbers.
     pub reads_patient: bool,
-    pub reads_record: bool,
-}
-
-impl Effects {
-    pub fn count(&mut self, rule: u16, counter: Counter) {
-        match self.counts.iter_mut().find(|known| (known.0, known.1) == (rule, counter)) {
-            Some((.., times)) => *times += 1,
-            None => self.counts.push((rule, counter, 1)),
-        }
-    }
+    /// Whether it has depended on still more, or left a notice.
+    pub is_unrepeatable: bool,
 }
 
 #[derive(Default)]
@@ -57,7 +38,7 @@ struct Slot {
     changed: usize,
     /// Ranges of `raw`, each with its pseudonym.
     pseudonyms: Vec<(Range<usize>, Vec<u8>)>,
-    effects: Effects,
+    reads_patient: bool,
 }
 
 impl Walk<'_, '_> {
@@ -88,12 +69,9 @@ impl Walk<'_, '_> {
         let known = cache.slots.get(at).filter(|slot| {
             slot.context == Some(context)
                 && slot.raw == raw
-                && (!slot.effects.reads_patient || slot.patient == cache.patient)
+                && (!slot.reads_patient || slot.patient == cache.patient)
         });
         let Some(slot) = known else { return self.clean_and_remember(at, context, field) };
-        for (rule, counter, times) in &slot.effects.counts {
-            self.scratch.tally.count(*rule, *counter, *times);
-        }
         for (value, pseudonym) in &slot.pseudonyms {
             let value = field.start + value.start..field.start + value.end;
             self.scratch.replaced.add(bytes, value, pseudonym);
@@ -114,13 +92,12 @@ impl Walk<'_, '_> {
         field: Range<usize>,
     ) -> Result<(), Stop> {
         let first = self.output_offset(field.start);
-        let (replaced, effects) = (self.scratch.replaced.count(), &mut self.scratch.cache.effects);
-        effects.counts.clear();
-        (effects.reads_patient, effects.reads_record) = (false, false);
+        let replaced = self.scratch.replaced.count();
+        self.scratch.cache.effects = Effects::default();
         self.repetitions(&self.executor.rules.fields[usize::from(context.0)], field.clone())?;
         let FieldCache { slots, patient, effects } = &mut self.scratch.cache;
         let is_ambiguous = effects.reads_patient && self.scratch.people.len() != 1;
-        if effects.reads_record || is_ambiguous || self.misplaced > 0 {
+        if effects.is_unrepeatable || is_ambiguous || self.misplaced > 0 {
             return Ok(());
         }
         slots.resize_with(SLOTS, Slot::default);
@@ -133,7 +110,7 @@ impl Walk<'_, '_> {
         slot.pseudonyms.extend(self.scratch.replaced.since(replaced).map(|(value, pseudonym)| {
             (value.start - field.start..value.end - field.start, pseudonym.to_vec())
         }));
-        std::mem::swap(&mut slot.effects, effects);
+        slot.reads_patient = effects.reads_patient;
         Ok(())
     }
 }

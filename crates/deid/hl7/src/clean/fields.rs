@@ -2,16 +2,15 @@
 
 use std::ops::Range;
 
-use super::cache::Counter;
-use super::{Left, SHORTEST, Stop, Walk};
+use super::{Left, Stop, Walk};
 use crate::content::content_kind;
 use crate::flat::Segment;
 use crate::message::{FRAME, FRAME_END, Line, find, is_header, is_one_short_value};
-use crate::model::{Name, kind_of_number};
+use crate::model::{Name, has_published_date};
 use crate::place::Place;
-use crate::rules::{Decision, Fate, FieldRule, PartRule, Parts};
+use crate::rules::{Decision, Fate, FieldRule, PartRule, Parts, SHORTEST};
 use crate::separators::Separators;
-use crate::{people, recode, required};
+use crate::{attributes, recode, required};
 
 /// The last field that is counted by its own number, so that the counts stay small.
 const LAST_FIELD: usize = 99;
@@ -26,28 +25,18 @@ pub(super) struct OpenSegment<'a> {
     pub code: Range<usize>,
 }
 
-/// The fields of a segment that need more than their rule, as one bit for each number.
-pub(crate) fn special_fields(name: &Name) -> u64 {
-    let row = Segment::new(name, 0);
-    let special = (1..64).filter(|number| {
-        has_published_date(name, *number)
-            || content_kind(name, *number, b"").is_some()
-            || row.as_ref().is_some_and(|row| row.cell(*number).is_some())
-    });
-    special.map(|number| 1 << number).sum()
-}
-
-/// The expiry of a lot, and the installation of the sender's software.
-#[inline]
-fn has_published_date(name: &Name, number: usize) -> bool {
-    matches!((name, number), (b"RXA", 16) | (b"RXD", 19) | (b"RXG", 20) | (b"SFT", 6))
-}
-
 impl Walk<'_, '_> {
     /// Copies the message up to an offset.
     pub(super) fn copy(&mut self, to: usize) {
         self.out.extend_from_slice(&self.message.bytes[self.copied..to]);
         self.copied = to;
+    }
+
+    /// Leaves out a part of the message.
+    #[inline]
+    pub(super) fn remove(&mut self, part: Range<usize>) {
+        self.copy(part.start);
+        self.copied = part.end;
     }
 
     /// Leaves out a line with its line end.
@@ -79,7 +68,7 @@ impl Walk<'_, '_> {
         while at < line.end {
             if shape[at] != separator {
                 let end = find(shape, at..line.end, separator);
-                let rule = rules.fields.get(number - 1).copied().unwrap_or(rules.beyond);
+                let rule = rules.field(number);
                 let first = self.output_offset(at);
                 let done = match special >> number.min(63) & 1 {
                     0 => self.cached_field(rule, at..end),
@@ -108,7 +97,7 @@ impl Walk<'_, '_> {
         Ok(())
     }
 
-    /// Cleans one of the [`special_fields`], or a field that recoding may remove.
+    /// Cleans one of the [special fields](crate::rules::SegmentRule::special), or a field that recoding may remove.
     fn special_field(
         &mut self,
         segment: &mut OpenSegment<'_>,
@@ -124,19 +113,16 @@ impl Walk<'_, '_> {
         if is_result {
             kind = self.result(segment, rule, field.clone())?;
         } else if has_published_date(name, number) {
-            self.published_date(&rules.fields[usize::from(rule)], field.clone())?;
+            self.published_date(rules.field(rule), field.clone())?;
         } else {
             self.cached_field(rule, field.clone())?;
         }
 
         if self.executor.recoder.is_some()
-            && (recode::repeats_attribute(name, number, kind)
+            && (attributes::repeats_attribute(name, number, kind)
                 || is_result && recode::answers_demographic(self.message, segment.line))
         {
             self.copy(field.end);
-            let typed = kind.and_then(|kind| rules.value(value_type)?.for_kind(kind));
-            let (rule, cleaned) = (typed.unwrap_or(rule), &self.out[first..]);
-            self.executor.amend_removed_field(self.message, rule, cleaned);
             self.out.truncate(first);
         }
 
@@ -168,7 +154,7 @@ impl Walk<'_, '_> {
     fn count_misplaced(&mut self, name: &Name, number: usize) {
         let field = if number <= LAST_FIELD { number } else { 0 };
         let place = Place { segment: *name, field, component: 0, subcomponent: 0 };
-        *self.scratch.tally.misplaced.entry(place).or_default() +=
+        *self.scratch.notices.misplaced.entry(place).or_default() +=
             std::mem::take(&mut self.misplaced);
     }
 
@@ -209,12 +195,8 @@ impl Walk<'_, '_> {
 
     #[inline]
     pub(super) fn whole_field(&mut self, decision: Decision, field: Range<usize>) {
-        if decision.fate == Fate::Keep {
-            self.scratch.tally.count(decision.rule, Counter::Kept, 1);
-        } else {
-            self.scratch.tally.count(decision.rule, Counter::Removed, 1);
-            self.copy(field.start);
-            self.copied = field.end;
+        if decision.fate != Fate::Keep {
+            self.remove(field);
         }
     }
 
@@ -229,7 +211,8 @@ impl Walk<'_, '_> {
         let (mut at, mut removed) = (field.start, false);
         loop {
             let end = find(&self.message.shape, at..field.end, separator);
-            removed |= self.repetition(self.parts(rule, at..end), beyond, at..end)?;
+            let parts = rule.parts_of(self.message, at..end, self.separators.component);
+            removed |= self.repetition(parts, beyond, at..end)?;
             if end == field.end {
                 break;
             }
@@ -248,26 +231,11 @@ impl Walk<'_, '_> {
         rule: &FieldRule,
         field: Range<usize>,
     ) -> Result<(), Stop> {
-        match rule.main().fate {
-            Fate::Apply(action) if self.executor.rules.actions[usize::from(action)].shifts => {
-                self.count(rule.main(), Counter::Removed);
-                self.copy(field.start);
-                self.copied = field.end;
-                Ok(())
-            }
-            _ => self.field(rule, field),
+        if !self.executor.rules.shifts(rule) {
+            return self.field(rule, field);
         }
-    }
-
-    /// The rules for the parts of a number, which may depend on its type.
-    fn parts<'r>(&self, rule: &'r FieldRule, repetition: Range<usize>) -> &'r Parts {
-        if rule.numbers.is_empty() {
-            return &rule.parts;
-        }
-        let ty = people::pieces(self.message, repetition, self.separators.component).nth(4);
-        let kind = ty.and_then(|ty| kind_of_number(&self.message.bytes[ty]));
-        let found = rule.numbers.iter().find(|(number, _)| Some(*number) == kind);
-        found.map_or(&rule.parts, |(_, parts)| parts)
+        self.remove(field);
+        Ok(())
     }
 
     /// Cleans one repetition of a field, and returns whether something was removed.

@@ -10,6 +10,7 @@ use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::plan::{Match, Plan};
 use memchr::{memmem, memrchr2};
 
+use crate::derivation::is_distinctive;
 use crate::message::{FRAME, Message, is_header};
 use crate::model::Model;
 use crate::place::Place;
@@ -38,8 +39,7 @@ impl Replaced {
     }
 
     pub fn add(&mut self, message: &[u8], value: Range<usize>, pseudonym: &[u8]) {
-        let raw = &message[value.clone()];
-        if raw.len() >= MIN_LENGTH && raw.iter().any(u8::is_ascii_digit) {
+        if is_distinctive(&message[value.clone()]) {
             let start = self.pseudonyms.len();
             self.pseudonyms.extend_from_slice(pseudonym);
             self.pairs.push((value, start..self.pseudonyms.len()));
@@ -132,9 +132,6 @@ fn is_time(value: &[u8]) -> bool {
     let date = std::str::from_utf8(&value[..value.len().min(8)]).ok().and_then(Date::parse);
     date.is_some_and(|parsed| (1900..2100).contains(&parsed.date.year()))
 }
-
-/// Shorter identifiers equal a code or a postcode by chance.
-const MIN_LENGTH: usize = 6;
 
 /// Up to this many identifiers, searching for each is faster than looking up every value.
 const FEW: usize = 32;

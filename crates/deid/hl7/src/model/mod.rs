@@ -30,6 +30,12 @@ pub enum Meaning {
     Told,
 }
 
+impl Meaning {
+    pub fn kind(self) -> Option<Kind> {
+        if let Meaning::Kind(kind) = self { Some(kind) } else { None }
+    }
+}
+
 /// The two tables.
 pub struct Model {
     types: HashMap<&'static str, Type>,
@@ -261,6 +267,13 @@ fn definitions(text: &'static str) -> Vec<Vec<&'static str>> {
         }
     }
     all
+}
+
+/// Whether others can know the date in a field: the expiry of a lot, or the installation of the
+/// sender's software.
+#[inline]
+pub(crate) fn has_published_date(name: &Name, number: usize) -> bool {
+    matches!((name, number), (b"RXA", 16) | (b"RXD", 19) | (b"RXG", 20) | (b"SFT", 6))
 }
 
 /// The kind of a number by its type (HL7 table 0203, component 5 of CX); `None` if the type does

@@ -97,17 +97,33 @@ impl Observation {
         }
     }
 
-    /// Whether a text consists of nothing but result words and measured numbers.
+    /// Whether a text is a result that reveals nothing else.
     pub fn is_result(&self) -> bool {
-        let (text, has_unit) = (self.parts.join(" "), !self.unit.is_empty());
+        let has_unit = !self.unit.is_empty();
         let may_identify = || {
             let is_date = matches!(self.named_kind(), Some(Kind::BirthDate | Kind::EventDate));
             self.asks_age() || !has_unit && (is_date || self.may_ask_identifier())
         };
-        words::is_result(&text, &self.name, has_unit)
-            && !(text.contains(|c: char| c.is_ascii_digit()) && may_identify())
+        self.has_only_result_words()
+            && !(self.digits() > 0 && may_identify())
             // One line of a report may mean the opposite without the line before it.
             && !has_any(&self.name, "report narrative note notes 报告 所见")
+    }
+
+    /// Whether a text consists of nothing but result words and measured numbers.
+    pub fn has_only_result_words(&self) -> bool {
+        words::is_result(&self.parts.join(" "), &self.name, !self.unit.is_empty())
+    }
+
+    /// Whether the form of a number allows it to be an age, a date or a postcode.
+    pub fn may_be(&self, kind: Kind) -> bool {
+        match kind {
+            Kind::Age => is_years(self.unit.as_bytes()) && has_any(&self.name, "age old 年龄"),
+            Kind::EventDate => self.unit.is_empty() && self.digits() >= 6,
+            Kind::BirthDate => self.digits() >= 4,
+            Kind::Postcode => self.unit.is_empty() && self.digits() >= 4,
+            _ => false,
+        }
     }
 
     /// The first component with a letter or digit, which skips the comparator of the type SN.
@@ -119,6 +135,10 @@ impl Observation {
     /// LOINC's names go on with the property, specimen and method: `Color [Type] of Urine`.
     fn subject(&self) -> &str {
         self.name.split('[').next().unwrap_or_default()
+    }
+
+    fn digits(&self) -> usize {
+        self.parts.iter().flat_map(|part| part.bytes()).filter(u8::is_ascii_digit).count()
     }
 
     fn named_kind(&self) -> Option<Kind> {
@@ -136,9 +156,7 @@ impl Observation {
 
     fn asks_age(&self) -> bool {
         const OTHER: &str = "gestation gestational bone risk hours days weeks months";
-        is_years(self.unit.as_bytes())
-            && has_any(&self.name, "age old 年龄")
-            && !has_any(&self.name, OTHER)
+        self.may_be(Kind::Age) && !has_any(&self.name, OTHER)
     }
 
     /// Whether the value is a code of a published system (HL7 table 0396).

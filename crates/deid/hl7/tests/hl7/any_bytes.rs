@@ -73,7 +73,7 @@ proptest! {
         let record = noise.record(0, [0; 32]);
         for (executor, _, keeps_all) in PLANS.iter() {
             let (mut scratch, mut out, mut next) = (executor.scratch(), Vec::new(), Vec::new());
-            if executor.message(&bytes, &record, &mut scratch, &mut out) != Ok(true) {
+            if executor.message(&bytes, &record, &mut scratch, &mut out) != Ok(None) {
                 prop_assert!(out.is_empty());
                 continue;
             }
@@ -81,7 +81,7 @@ proptest! {
             let unread =
                 |error: MessageError| !matches!(error.fault, Fault::Refused(_) | Fault::Untold);
             prop_assert!(!again.is_err_and(unread), "what was released is no message");
-            prop_assert!(!keeps_all || bytes.ends_with(&out) || scratch.tally().unmatched > 0);
+            prop_assert!(!keeps_all || bytes.ends_with(&out));
         }
     }
 
@@ -95,7 +95,7 @@ proptest! {
         let large = run_with(executor, plan, &file, &job(3, 256 << 20));
         match (small, large) {
             (Ok(small), Ok(large)) => prop_assert!(
-                small.out == large.out && small.outcome.tally == large.outcome.tally
+                small.out == large.out && small.outcome.rules == large.outcome.rules
             ),
             (small, large) => prop_assert_eq!(
                 small.err().map(|e| e.to_string()), large.err().map(|e| e.to_string())

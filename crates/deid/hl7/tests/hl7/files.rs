@@ -40,6 +40,12 @@ fn what_is_kept_leaves_byte_for_byte() {
 }
 
 #[test]
+fn a_message_that_ends_in_the_line_of_the_next_gets_a_line_end() {
+    let (one, two) = (message(1), message(2));
+    assert_eq!(text(&keep(), &format!("{}\u{feff}{two}", one.trim_end())), one + &two);
+}
+
+#[test]
 fn letters_of_other_encodings_are_read_and_written() {
     let plan = plan(
         "unmatched = \"keep\"",
@@ -77,8 +83,8 @@ fn threads_and_memory_change_nothing() {
             let done = run(&plan, input.as_bytes(), &job(threads, memory)).unwrap();
             assert!(done.out == least.out && done.outcome.input == least.outcome.input);
             assert_eq!(
-                (done.outcome.output, done.outcome.tally),
-                (least.outcome.output.clone(), least.outcome.tally.clone())
+                (&done.outcome.output, &done.outcome.rules, &done.outcome.notices),
+                (&least.outcome.output, &least.outcome.rules, &least.outcome.notices)
             );
         }
         assert_eq!(least.patients.records, 1500);
@@ -175,5 +181,5 @@ fn lines_that_are_no_segments_go_where_the_plan_removes_what_it_cannot_read() {
     let input = format!("{}NTE|1||first line\nsecond line of DOE|x\nNTE|2\r", message(1));
     let done = run(&plan, input.as_bytes(), &job(1, 1)).unwrap();
     assert_eq!(done.out, input.replace("second line of DOE|x\n", "").as_bytes());
-    assert_eq!(done.outcome.tally.invalid, 1);
+    assert_eq!(done.outcome.notices.stray_lines, 1);
 }

@@ -179,11 +179,10 @@ fn rules_count_what_they_did() {
     let plan =
         plan("", &[("kind = \"person-name\"", "\"redact\""), ("hl7 = \"PID-8\"", "\"keep\"")]);
     let done = run(&plan, message("PID|1||9||DOE^JANE|||F").as_bytes(), &job(1, 1 << 20)).unwrap();
-    let counts = done.outcome.rule_counts();
+    let counts = done.outcome.rules;
     assert_eq!((counts[0].0, counts[0].1.removed), (Some(0), 2));
     assert_eq!((counts[1].0, counts[1].1.kept), (Some(1), 1));
     assert_eq!(counts[2].0, None);
-    assert_eq!(done.outcome.tally.met, [true, true]);
 }
 
 #[test]
@@ -204,7 +203,7 @@ fn misplaced_identifiers_are_counted_by_field_unless_the_plan_keeps_all_identifi
     let message = b"MSH|^~\\&|||||||ADT^A01|1|P|2.5\rAL1|1||^Penicillin, call 13800138000\r";
     let misplaced = |rules: &[(&str, &str)]| {
         let done = run(&plan("unmatched = \"keep\"", rules), message, &job(1, 1 << 20)).unwrap();
-        let counts = done.outcome.tally.misplaced.iter();
+        let counts = done.outcome.notices.misplaced.iter();
         let counts: Vec<_> = counts.map(|(place, n)| format!("{place} {n}")).collect();
         assert_eq!(done.out == message, counts.is_empty());
         counts

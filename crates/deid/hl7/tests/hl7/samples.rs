@@ -41,7 +41,7 @@ fn fields_that_no_rule_changes_leave_byte_for_byte() {
             expected.extend(fields.join(&b'|'));
             expected.extend(&line[text.len()..]);
         }
-        assert!(done.out == expected && done.outcome.tally.misplaced.is_empty(), "{name}");
+        assert!(done.out == expected && done.outcome.notices.misplaced.is_empty(), "{name}");
     }
 }
 

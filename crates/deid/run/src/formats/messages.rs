@@ -6,10 +6,9 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid_core::account::Amendments;
+use medveil_decisions::fields::FieldReader;
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::content::ContentTally;
@@ -21,15 +20,18 @@ use medveil_deid_core::flat::Sink;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::order::Outgoing;
+use medveil_deid_core::plan::Unmatched;
 use medveil_deid_core::relabel::Labeller;
 use medveil_deid_core::study::{Prf, Suite};
-use medveil_hl7::{Executor, FORMAT, Letters, Reading, Recoder, Tally, Terms};
+use medveil_hl7::{
+    Executor, FORMAT, Letters, MessageFields, Notices, Reading, Recoder, Rules, Terms,
+};
 use medveil_report::{IDENTIFIERS_REMOVED, Warning};
 use medveil_scratch::Content;
 use medveil_table::Written;
 use medveil_words::{Words, counted};
 
-use super::contract::{Facts, FileFormat, Structure};
+use super::contract::{Facts, FileFormat, FormatReading, Records, Structure};
 use super::layout::{InMemory, Layout, MAX_RECORD, Placed, RecordAccess, RecordFault, RecordIndex};
 use super::recognise::UnknownFile;
 use super::{FormatError, content_report};
@@ -95,6 +97,16 @@ impl FileFormat for MessageFiles {
         Ok(Some(Box::new(MessageRun::new(request, job)?)))
     }
 
+    fn reading(
+        &self,
+        request: &Request<'_>,
+        _: &[&Source],
+        job: &Job<'_>,
+    ) -> Result<Option<Box<dyn FormatReading>>, DatasetError> {
+        let rules = Rules::new(request.plan, request.study, request.plan.recodes_locally())?;
+        Ok(Some(Box::new(MessageReading { rules, letters: letters(job) })))
+    }
+
     fn access(&'static self) -> Option<&'static dyn RecordAccess> {
         Some(self)
     }
@@ -142,11 +154,33 @@ impl RecordAccess for MessageFiles {
     }
 }
 
+/// The plan as the checker applies it to messages.
+struct MessageReading {
+    rules: Rules,
+    letters: Option<Letters>,
+}
+
+impl FormatReading for MessageReading {
+    fn records<'a>(
+        &'a self,
+        file: &'a Source,
+        job: &'a Job<'a>,
+    ) -> Result<Records<'a>, FormatError> {
+        let records = medveil_hl7::records(file.content()?, job);
+        Ok(Box::new(records.map(|record| record.map_err(FormatError::Hl7))))
+    }
+
+    fn fields<'a>(&'a self, _: &'a Source) -> Box<dyn FieldReader + 'a> {
+        Box::new(MessageFields::new(&self.rules, self.letters))
+    }
+}
+
 /// The messages of a run.
 struct MessageRun {
     executor: Executor,
     patients: Assessor,
-    tally: Tally,
+    /// Whether each rule of the plan has governed anything.
+    met: Vec<bool>,
     content: ContentTally,
 }
 
@@ -157,7 +191,7 @@ impl MessageRun {
         Ok(MessageRun {
             executor: if in_parts { executor.for_parts() } else { executor },
             patients: assessor_of_patients(medveil_hl7::spec(), request),
-            tally: Tally::default(),
+            met: vec![false; request.plan.rules.len()],
             content: ContentTally::default(),
         })
     }
@@ -191,17 +225,13 @@ impl RecodableFormat for MessageRun {
         let terms = Terms { executor: &self.executor, suite, keys, order: None };
         let (outgoing, mut patients) =
             (Outgoing::new(&mut sink, suite), Assessor::new(medveil_hl7::spec()));
-        medveil_hl7::deidentify(content(source)?, outgoing, &terms, &mut patients, job)
+        medveil_hl7::deidentify(content(source)?, outgoing, &terms, &mut patients, None, job)
             .map(|_| true)
             .map_err(|error| DatasetError::Hl7 { file: source.path.display().to_string(), error })
     }
 }
 
 impl RecordFormat for MessageRun {
-    fn set_amendments(&mut self, amendments: Arc<Amendments>) {
-        self.executor.set_amendments(amendments);
-    }
-
     fn set_labeller(&mut self, labeller: Labeller) {
         self.executor.set_labeller(labeller);
     }
@@ -221,25 +251,34 @@ impl RecordFormat for MessageRun {
         let done = task.write(true, job, |input, outgoing, order| {
             let (suite, keys) = (task.request.study.suite(), task.keys);
             let terms = Terms { executor, suite, keys, order };
-            medveil_hl7::deidentify(input, outgoing, &terms, patients, job).map_err(|error| {
-                DatasetError::Hl7 { file: task.source.path.display().to_string(), error }
-            })
+            let account = Some(task.account());
+            medveil_hl7::deidentify(input, outgoing, &terms, patients, account, job).map_err(
+                |error| DatasetError::Hl7 { file: task.source.path.display().to_string(), error },
+            )
         })?;
-        self.tally.add(&done.tally);
         self.content.add(&executor.take_content());
+
+        let counted = done.rules.iter().filter_map(|(rule, _)| rule.as_ref());
+        for rule in counted.chain(&done.notices.used_rules) {
+            self.met[*rule] = true;
+        }
+        let unmatched = match task.request.plan.head.unmatched {
+            Unmatched::Keep => "keep",
+            Unmatched::Drop => "drop",
+        };
         Ok(SourceChanges {
             format: FORMAT,
-            rules: done.rule_counts(),
-            otherwise: ("no rule", "drop"),
-            loss: done.tally.loss(),
+            rules: done.rules,
+            otherwise: ("no rule", unmatched),
+            loss: done.notices.loss(),
             input: done.input,
             output: done.output,
             dropped: done.dropped,
             dropped_records: done.dropped_records,
             origins: None,
             losses: Vec::new(),
-            warnings: misplaced(&done.tally).into_iter().chain(repeated(executor)).collect(),
-            notes: no_segments(&done.tally).into_iter().collect(),
+            warnings: misplaced(&done.notices).into_iter().chain(repeated(executor)).collect(),
+            notes: no_segments(&done.notices).into_iter().collect(),
         })
     }
 
@@ -256,14 +295,14 @@ impl RecordFormat for MessageRun {
                 identified: self.executor.kept_identifiers(),
                 ..self.patients.finish()
             },
-            met: self.tally.met,
+            met: self.met,
         }
     }
 }
 
 /// The note that lines were removed under `invalid = "redact"`. One of them may have been a PID.
-fn no_segments(tally: &Tally) -> Option<Words> {
-    let lines = tally.invalid;
+fn no_segments(notices: &Notices) -> Option<Words> {
+    let lines = notices.stray_lines;
     (lines > 0).then(|| Words {
         en: format!(
             "{} removed: a text has unescaped line breaks, or a segment has other separators than \
@@ -278,11 +317,11 @@ fn no_segments(tally: &Tally) -> Option<Words> {
 }
 
 /// The warning that values were removed although the plan keeps their fields.
-fn misplaced(tally: &Tally) -> Option<Warning> {
+fn misplaced(notices: &Notices) -> Option<Warning> {
     const SHOWN: usize = 40;
-    let shown = tally.misplaced.iter().take(SHOWN);
+    let shown = notices.misplaced.iter().take(SHOWN);
     let mut fields: Vec<String> = shown.map(|(place, n)| format!("{place} ({n})")).collect();
-    if tally.misplaced.len() > SHOWN {
+    if notices.misplaced.len() > SHOWN {
         fields.push("..".to_owned());
     }
     let words = Words {

@@ -3,6 +3,7 @@
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
+use medveil_decisions::{FileAccount, Recorder};
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::file_keys::FileKeys;
@@ -11,6 +12,7 @@ use medveil_deid_core::order::{Order, Outgoing};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_hl7::{Executor, FileError, Outcome, Terms, deidentify, spec};
+use medveil_scratch::SpillStore;
 
 /// Never set, since nobody interrupts a test.
 static STOPPED: AtomicBool = AtomicBool::new(false);
@@ -78,7 +80,9 @@ pub fn run_with(
     }
     let terms = Terms { executor, suite: study.suite(), keys: &keys, order: order.as_ref() };
     let mut patients = Assessor::new(spec());
-    let outcome = deidentify(input, outgoing, &terms, &mut patients, job)?;
+    let recorder = Recorder::new(&study, SpillStore::temporary(1 << 20));
+    let account = Some(FileAccount::new(&recorder, "file"));
+    let outcome = deidentify(input, outgoing, &terms, &mut patients, account, job)?;
     Ok(Done { out, outcome, patients: patients.finish() })
 }
 
