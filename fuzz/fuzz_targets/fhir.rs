@@ -9,10 +9,10 @@
 use std::cell::RefCell;
 
 use libfuzzer_sys::fuzz_target;
-use medveil_fhir::{FhirExecutor, RecordOutcome, Scratch};
 use medveil_deid_core::action;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_fhir::{FhirExecutor, RecordOutcome, Scratch};
 use serde::de::IgnoredAny;
 
 const HEAD: &str = "[plan]\nname = \"fuzz\"\nversion = 1\nrelease-model = \"controlled\"\n";
@@ -81,9 +81,9 @@ impl Case {
                     assert!(is_json(bytes), "what is no JSON was accepted");
                     assert!(is_json(&out), "what was written is no JSON");
                 }
-                let removed = || self.executor.tally(&fresh).unmatched > 0;
+                let has_lost = String::from_utf8_lossy(&out).contains("\"REDACTED\"");
                 assert!(
-                    !self.keeps_all || out == bytes || removed(),
+                    !self.keeps_all || out == bytes || has_lost,
                     "what is kept leaves byte for byte"
                 );
             }

@@ -4,10 +4,12 @@
 //! Such a reference becomes `Organization/id`. One pass over the input collects the searches. If
 //! there are any, a second one finds their targets, so only referenced resources take memory.
 
+use std::collections::BTreeSet;
 use std::io::Read;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use foldhash::HashMap;
+use medveil_decisions::Decision;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use memchr::memmem;
@@ -15,7 +17,8 @@ use memchr::memmem;
 use crate::file::{FhirFileError, for_each_record};
 use crate::node::Node;
 use crate::reference::decoded;
-use crate::{FhirExecutor, scan};
+use crate::rules::FhirRules;
+use crate::scan;
 
 /// The searches of a run, with their targets.
 #[derive(Default)]
@@ -53,18 +56,8 @@ impl ConditionalReferences {
         lines: bool,
         job: &Job<'_>,
     ) -> Result<(), FhirFileError> {
-        // Without the equals sign, which some JSON writers escape.
-        let finder = memmem::Finder::new("?identifier");
-        for_each_record(input, lines, job, &finder, |record| {
-            let mut from = 0;
-            while let Some(offset) = finder.find(&record[from..]) {
-                let Some(quote) = memchr::memrchr(b'"', &record[..from + offset]) else { return };
-                let Ok(string) = scan::string(record, quote) else { return };
-                from = string.end;
-                if let Some((ty, token)) = parse(&string.text(record)) {
-                    self.insert(ty, token);
-                }
-            }
+        for_each_record(input, lines, job, &SEARCH, |record| {
+            searches_in(record, |ty, token| self.insert(ty, token));
         })?;
         if self.is_over_limit {
             return Err(FhirFileError::TooManyReferences { limit: Self::LIMIT });
@@ -77,10 +70,10 @@ impl ConditionalReferences {
         &mut self,
         input: impl Read,
         lines: bool,
-        executor: &FhirExecutor,
+        rules: &FhirRules,
         job: &Job<'_>,
     ) -> Result<(), FhirFileError> {
-        let mut scratch = executor.scratch();
+        let mut automaton = rules.automaton();
         // Some JSON writers escape letters, so every record with a string is read.
         for_each_record(input, lines, job, &memmem::Finder::new("\""), |record| {
             Node::resources(record, &mut |ty, resource| {
@@ -94,10 +87,10 @@ impl ConditionalReferences {
                         *target = match target {
                             Target::Missing => Target::Unique {
                                 id: id.to_string(),
-                                loses_identifier: executor.removes_identifier(
+                                loses_identifier: FhirRules::removes_identifier(
                                     ty,
                                     &system,
-                                    &mut scratch,
+                                    &mut automaton,
                                 ),
                             },
                             Target::Unique { id: known, .. } if *known == id => continue,
@@ -107,6 +100,40 @@ impl ConditionalReferences {
                 }
             });
         })
+    }
+
+    /// The targets that the decisions about a record state.
+    pub(crate) fn from_decisions(decisions: &[Decision]) -> Self {
+        let mut references = Self::default();
+        for decision in decisions {
+            if let Decision::Target { resource_type, identifier, id, loses_identifier } = decision {
+                let target = Target::Unique { id: id.clone(), loses_identifier: *loses_identifier };
+                let searches = references.searches.entry(resource_type.clone()).or_default();
+                searches.insert(identifier.clone(), target);
+                references.count += 1;
+            }
+        }
+        references
+    }
+
+    /// The targets of the searches in a record, for an auditor who lacks the other records.
+    pub(crate) fn decisions(&self, record: &[u8]) -> Vec<Decision> {
+        let mut searches = BTreeSet::new();
+        if !self.is_empty() {
+            searches_in(record, |ty, token| _ = searches.insert((ty.to_owned(), token)));
+        }
+        let decisions = searches.into_iter().filter_map(|(resource_type, identifier)| {
+            match self.searches.get(&resource_type)?.get(&identifier)? {
+                Target::Unique { id, loses_identifier } => Some(Decision::Target {
+                    resource_type,
+                    identifier,
+                    id: id.clone(),
+                    loses_identifier: *loses_identifier,
+                }),
+                Target::Missing | Target::Ambiguous => None,
+            }
+        });
+        decisions.collect()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -166,6 +193,23 @@ impl ConditionalReferences {
         if !self.is_over_limit {
             self.searches.entry(ty.to_owned()).or_default().insert(token, Target::Missing);
             self.count += 1;
+        }
+    }
+}
+
+/// It lacks the equals sign, which some JSON writers escape.
+static SEARCH: LazyLock<memmem::Finder<'static>> =
+    LazyLock::new(|| memmem::Finder::new("?identifier"));
+
+/// Shows the resource type and the identifier of each search in a record.
+fn searches_in(record: &[u8], mut each: impl FnMut(&str, String)) {
+    let mut from = 0;
+    while let Some(offset) = SEARCH.find(&record[from..]) {
+        let Some(quote) = memchr::memrchr(b'"', &record[..from + offset]) else { return };
+        let Ok(string) = scan::string(record, quote) else { return };
+        from = string.end;
+        if let Some((ty, token)) = parse(&string.text(record)) {
+            each(ty, token);
         }
     }
 }

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use medveil_decisions::Withheld;
 use medveil_deid_core::content::{ContentKind, ContentTally};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::known_list::KnownList;
@@ -137,15 +138,13 @@ pub(crate) struct Item {
 pub(crate) struct Review {
     /// The elements of the current record.
     pub(crate) items: Vec<Item>,
-    /// Whether the current record is withheld as a whole.
-    pub(crate) is_withheld: bool,
+    /// Why the current record is withheld as a whole, unless a rule drops it.
+    pub(crate) withheld: Option<Withheld>,
     pub(crate) screen: Screen,
     /// The identifying kinds that the plan does not keep.
     pub(crate) hidden_kinds: Vec<Kind>,
     /// Whether the plan leaves `clean-text` at its defaults, so that weak guesses can be undone.
     pub(crate) restores_labels: bool,
-    /// Whether comments and conclusions are outside the grant of a release.
-    pub(crate) withholds_comments: bool,
     /// Whether attachments are read with their covered and invisible text.
     pub(crate) reads_hidden: bool,
     /// The people whom the organisation knows.
@@ -173,13 +172,12 @@ impl Review {
         };
         Review {
             items: Vec::new(),
-            is_withheld: false,
+            withheld: None,
             screen: Screen::new(study.extract().cloned()),
             hidden_kinds: Kind::ALL.iter().copied().filter(identifies).filter(is_hidden).collect(),
             restores_labels: plan.rules.iter().all(|rule| {
                 !rule.action.is_heuristic() || rule.action.parameters() == serde_json::json!({})
             }),
-            withholds_comments: study.extract().is_some_and(|given| given.withholds_comments()),
             reads_hidden: false,
             list: study.known().cloned(),
             people: None,
@@ -194,7 +192,7 @@ impl Review {
         self.items.clear();
         self.flat.iter_mut().for_each(|flat| flat.members.clear());
         self.people = None;
-        self.is_withheld = false;
+        self.withheld = None;
     }
 }
 
@@ -233,8 +231,8 @@ impl Splicer<'_> {
         let review = &mut self.work.review;
         review.items = items;
         review.counts = counts;
-        review.is_withheld = withheld.contains(&0);
-        !review.is_withheld
+        review.withheld = withheld.contains(&0).then_some(Withheld::Unusable);
+        review.withheld.is_none()
     }
 
     /// Returns the numbers of the withheld resources.

@@ -5,14 +5,13 @@ use std::io::Read;
 use std::ops::Range;
 use std::sync::Mutex;
 
-use medveil_deid_core::action::Change;
+use medveil_decisions::{FileAccount, Visited, Visitor, Withheld};
 use medveil_deid_core::assess::{Assessor, Part, Spec};
 use medveil_deid_core::file_keys::FileKeys;
-use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::order::{Order, Outgoing};
-use medveil_deid_core::plan::Plan;
-use medveil_deid_core::study::{Prf, Suite};
+use medveil_deid_core::study::{Prf, Record, Suite};
 use medveil_deid_core::{merkle, pipeline};
 use medveil_errors::Coded;
 use memchr::memmem;
@@ -20,8 +19,12 @@ use memchr::memmem;
 use crate::extremes::{Dated, Extremes};
 use crate::opening::Openings;
 use crate::prefetch::PREFETCHED;
+use crate::records::{WITHHELD_NOTICE, json_of};
 use crate::relabel::Edit;
-use crate::{FhirExecutor, RecordError, RecordOutcome, Scratch, Tally, demographics, recode};
+use crate::scan::FaultKind;
+use crate::{
+    Diagnostics, FhirExecutor, FhirFields, RecordError, RecordFault, Scratch, demographics, recode,
+};
 
 /// The faults of a FHIR file, with their places. They contain no values.
 #[derive(Debug, thiserror::Error, Coded)]
@@ -112,39 +115,12 @@ pub struct FhirOutcome {
     /// The numbers of the dropped records, counted from 0, if the file is a part of another;
     /// otherwise empty.
     pub dropped_records: Vec<u64>,
-    /// The counts of what the rules did.
-    pub tally: Tally,
-}
-
-impl FhirOutcome {
-    /// The number of elements that each FHIR rule of the plan touched; `None` stands for elements
-    /// that no rule matched.
-    pub fn rule_counts(&self, plan: &Plan) -> Vec<(Option<usize>, Counts)> {
-        let touched = self.tally.rules.iter().enumerate().filter(|(_, count)| **count > 0);
-        let mut all: Vec<_> = touched
-            .map(|(rule, count)| {
-                let mut counts = Counts::default();
-                match plan.rules[rule].action.method().change {
-                    Change::Kept => counts.kept = *count,
-                    Change::Removed => counts.removed = *count,
-                    _ => counts.changed = *count,
-                }
-                (Some(rule), counts)
-            })
-            .collect();
-        if self.tally.unmatched > 0 {
-            all.push((None, Counts { removed: self.tally.unmatched, ..Counts::default() }));
-        }
-        if self.tally.invalid > 0 {
-            all.push((None, Counts { invalid: self.tally.invalid, ..Counts::default() }));
-        }
-        all
-    }
+    pub diagnostics: Diagnostics,
 }
 
 /// Applies a plan's FHIR rules to one file: NDJSON with `lines`, else one resource or Bundle. The
 /// demographics of its patients are added to `patients`, whose spec is [`demographics::spec`]. The
-/// records go to `outgoing`, in the given order if there is one.
+/// records go to `outgoing`, in the given order if there is one, and to the `account`.
 ///
 /// # Errors
 /// The first fault in source order, with its place. The output is then incomplete, and the caller
@@ -163,12 +139,12 @@ pub fn deidentify_to(
     suite: Suite,
     keys: &FileKeys,
     patients: &mut Assessor,
+    account: &mut FileAccount<'_>,
     job: &Job<'_>,
 ) -> Result<FhirOutcome, FhirFileError> {
     let spec = demographics::spec();
-    let scratches: ReusedValues<(Scratch, Openings)> = ReusedValues::default();
-    let new_scratch =
-        || (executor.scratch_for_file(reads_hidden), Openings::new(&keys.output_leaves));
+    let workers: ReusedValues<Worker<'_>> = ReusedValues::default();
+    let new_visitor = account.visitors();
     let buffers = ReusedValues::default();
     let mut tree = Builder::new(suite);
     let (mut leaves, mut bytes_in) = (Vec::new(), 0);
@@ -183,10 +159,13 @@ pub fn deidentify_to(
             source.next_block_in(buffers.take())
         },
         |block: Block| {
-            let mut scratch = scratches.take().unwrap_or_else(new_scratch);
+            let mut worker = workers.take().unwrap_or_else(|| {
+                let fields = FhirFields::new(executor.rules(), reads_hidden);
+                Worker::new(executor, reads_hidden, keys, Some(new_visitor(Box::new(fields))))
+            });
             let out = buffers.take().unwrap_or_default();
-            let done = process(&block, executor, &mut scratch, keys, order, &spec, out);
-            scratches.give(scratch);
+            let done = process(&block, executor, &mut worker, keys, order, &spec, out);
+            workers.give(worker);
             buffers.give(block.bytes);
             done
         },
@@ -200,6 +179,7 @@ pub fn deidentify_to(
             }
             bytes_in += done.bytes_in;
             patients.absorb(done.part);
+            account.add(done.visited);
             (job.progress)(done.bytes_in);
             let written = outgoing.records(&done.out, &done.ends, &done.leaves_out, &done.ranks);
             written.map_err(FhirFileError::Write)?;
@@ -209,9 +189,9 @@ pub fn deidentify_to(
     )?;
     tree.extend(&leaves);
     let output = outgoing.finish_on(job.threads).map_err(FhirFileError::Write)?;
-    let mut tally = Tally::default();
-    while let Some((scratch, _)) = scratches.take() {
-        tally.add(&executor.tally(&scratch));
+    let mut diagnostics = Diagnostics::default();
+    while let Some(Worker { scratch, .. }) = workers.take() {
+        diagnostics.add(&executor.diagnostics(&scratch));
         executor.add_content(&scratch);
     }
     let records_in = tree.count();
@@ -224,7 +204,7 @@ pub fn deidentify_to(
         dropped: records_in - output.records,
         output,
         dropped_records,
-        tally,
+        diagnostics,
     })
 }
 
@@ -239,9 +219,7 @@ pub fn dry_run(
     job: &Job<'_>,
 ) -> Result<bool, FhirFileError> {
     let (spec, mut source) = (demographics::spec(), Lines::new(input, lines, job));
-    let (mut has_events, mut extremes, mut scratch) = (false, Extremes::default(), None);
-    let new_scratch =
-        || (executor.scratch_for_file(reads_hidden), Openings::new(&keys.output_leaves));
+    let (mut has_events, mut extremes, mut worker) = (false, Extremes::default(), None);
     pipeline::run(
         job.width(),
         || job.check().map_err(|_| FhirFileError::Interrupted).and_then(|()| source.next_block()),
@@ -249,7 +227,8 @@ pub fn dry_run(
             let has_patients = recode::may_hold_patient(&block.bytes);
             let is_sifted = executor.wants_only_extremes && lines && !has_patients;
             if has_patients || executor.sink.is_some() && !is_sifted {
-                process(&block, executor, &mut new_scratch(), keys, None, &spec, Vec::new())?;
+                let mut worker = Worker::new(executor, reads_hidden, keys, None);
+                process(&block, executor, &mut worker, keys, None, &spec, Vec::new())?;
             }
             let has = |key: &&str| memmem::find(&block.bytes, key.as_bytes()).is_some();
             Ok((["\"subject\"", "\"patient\""].iter().any(has), is_sifted.then_some(block)))
@@ -263,8 +242,9 @@ pub fn dry_run(
                     continue;
                 }
                 let block = Block { bytes: record.to_vec(), first_line, lines };
-                let scratch = scratch.get_or_insert_with(new_scratch);
-                let done = process(&block, executor, scratch, keys, None, &spec, Vec::new())?;
+                let worker =
+                    worker.get_or_insert_with(|| Worker::new(executor, reads_hidden, keys, None));
+                let done = process(&block, executor, worker, keys, None, &spec, Vec::new())?;
                 if let Some(dated) = dated.filter(|_| !done.out.is_empty()) {
                     extremes.add(dated);
                 }
@@ -363,8 +343,14 @@ impl Block {
 
     /// The line and the byte range of each record.
     fn places(&self) -> impl Iterator<Item = (u64, Range<usize>)> {
+        let numbered = (self.first_line..).zip(self.all_places());
+        numbered.filter(|(_, place)| !self.bytes[place.clone()].trim_ascii_start().is_empty())
+    }
+
+    /// The byte range of each line, even if it is blank.
+    pub(super) fn all_places(&self) -> impl Iterator<Item = Range<usize>> {
         let mut start = 0;
-        let places = std::iter::from_fn(move || {
+        std::iter::from_fn(move || {
             let rest = &self.bytes[start..];
             let end = match memchr::memchr(b'\n', rest).filter(|_| self.lines) {
                 Some(at) => start + at + 1,
@@ -372,9 +358,7 @@ impl Block {
                 None => self.bytes.len(),
             };
             Some(std::mem::replace(&mut start, end)..end)
-        });
-        let numbered = (self.first_line..).zip(places);
-        numbered.filter(|(_, place)| !self.bytes[place.clone()].trim_ascii_start().is_empty())
+        })
     }
 }
 
@@ -471,9 +455,25 @@ impl<R: Read> Lines<R> {
 /// The number of leaves that go into the tree at once. Fewer leave the lanes of the hash idle.
 const LEAVES: usize = 4096;
 
-/// Stands for a withheld resource that was a file of its own.
-const WITHHELD: &str =
-    r#"{"resourceType":"OperationOutcome","issue":[{"severity":"warning","code":"suppressed"}]}"#;
+/// What one thread keeps between blocks.
+struct Worker<'a> {
+    scratch: Scratch,
+    openings: Openings,
+    /// `None` in a dry run.
+    visitor: Option<Visitor<'a>>,
+}
+
+impl<'a> Worker<'a> {
+    fn new(
+        executor: &FhirExecutor,
+        reads_hidden: bool,
+        keys: &FileKeys,
+        visitor: Option<Visitor<'a>>,
+    ) -> Self {
+        let scratch = executor.scratch_for_file(reads_hidden);
+        Worker { scratch, openings: Openings::new(&keys.output_leaves), visitor }
+    }
+}
 
 /// The results for one block.
 struct BlockResult {
@@ -486,69 +486,101 @@ struct BlockResult {
     /// The numbers of the dropped records in the block, counted from 0.
     dropped: Vec<u64>,
     part: Part,
+    visited: Visited,
     bytes_in: u64,
 }
 
-/// Writes the labels of visits into the record that the rules have made of `raw`, from `start` on.
-fn label_visits(
-    executor: &FhirExecutor,
-    raw: &[u8],
-    scratch: &mut Scratch,
-    out: &mut Vec<u8>,
-    start: usize,
-) {
-    executor.amend_withheld(raw, &out[start..], scratch);
+impl BlockResult {
+    /// `out` is memory that is no longer needed.
+    fn new(block: &Block, leaves_in: Vec<Hash>, spec: &Spec, mut out: Vec<u8>) -> BlockResult {
+        out.clear();
+        out.reserve(block.bytes.len() + block.bytes.len() / 8);
+        BlockResult {
+            out,
+            ends: Vec::new(),
+            ranks: Vec::new(),
+            leaves_in,
+            leaves_out: Vec::new(),
+            dropped: Vec::new(),
+            part: Part::new(spec),
+            visited: Visited::default(),
+            bytes_in: block.bytes.len() as u64,
+        }
+    }
+}
+
+/// Writes the labels of visits into the record that the rules have written from `start` on.
+fn label_visits(scratch: &Scratch, out: &mut Vec<u8>, start: usize) {
     let new = match scratch.relabel(&out[start..]) {
         None | Some(Edit::Keep) => return,
         Some(Edit::Replace(new)) => new.into_bytes(),
         Some(Edit::Remove | Edit::Omit) => Vec::new(),
     };
-    executor.amend(&out[start..], &new, scratch);
     out.splice(start.., new);
 }
 
-/// Recodes the patients of that record, and adds their rows.
-fn recode_patients(
+/// Gives that record its labels, and shows its patients to those who measure them.
+fn recode_and_observe(
     executor: &FhirExecutor,
     raw: &[u8],
+    line: u64,
     scratch: &mut Scratch,
-    out: &mut Vec<u8>,
+    BlockResult { out, part, .. }: &mut BlockResult,
     start: usize,
 ) {
+    label_visits(scratch, out, start);
     if let Some(recoder) = &executor.recoder
         && let Some(recoded) = recode::record(raw, &out[start..], recoder)
     {
-        executor.amend(&out[start..], &recoded, scratch);
         out.splice(start.., recoded);
     }
+
+    let released = &out[start..];
     if let Some(flat) = scratch.flattener() {
-        flat.add_patients(raw, &out[start..]);
+        flat.add_patients(raw, released);
+    }
+    if scratch.may_hold_patients() {
+        executor.kept.observe(raw, released);
+        demographics::observe(raw, (!released.is_empty()).then_some(released), line, part);
+    }
+}
+
+/// Shows a record to the visitor, as it is released or with the reason why it is not.
+fn visit(
+    visitor: &mut Visitor<'_>,
+    executor: &FhirExecutor,
+    record: &Record<'_>,
+    source: &[u8],
+    released: Result<&[u8], Withheld>,
+) -> Result<(), RecordError> {
+    match released {
+        Ok(released) => {
+            let targets = executor.rules().references.decisions(source);
+            // What cannot be read again cannot be accounted for, and must not leave.
+            let fault = RecordFault::Malformed(FaultKind::Expected("a value"));
+            let visited = visitor.released(record, [source, released], targets);
+            visited.map_err(|_| RecordError::new(source, 0, fault))
+        }
+        Err(reason) => {
+            visitor.withheld(record, source, reason);
+            Ok(())
+        }
     }
 }
 
 fn process(
     block: &Block,
     executor: &FhirExecutor,
-    (scratch, openings): &mut (Scratch, Openings),
+    Worker { scratch, openings, visitor }: &mut Worker<'_>,
     keys: &FileKeys,
     order: Option<&Order>,
     spec: &Spec,
-    mut out: Vec<u8>,
+    out: Vec<u8>,
 ) -> Result<BlockResult, FhirFileError> {
-    out.clear();
-    out.reserve(block.bytes.len() + block.bytes.len() / 8);
     let places = Vec::from_iter(block.places());
     let records = places.iter().map(|(_, place)| &block.bytes[place.clone()]);
-    let mut done = BlockResult {
-        out,
-        ends: Vec::new(),
-        ranks: Vec::new(),
-        leaves_in: merkle::leaves(&keys.input_leaves, records),
-        leaves_out: Vec::new(),
-        dropped: Vec::new(),
-        part: Part::new(spec),
-        bytes_in: block.bytes.len() as u64,
-    };
+    let mut done = BlockResult::new(block, merkle::leaves(&keys.input_leaves, records), spec, out);
+
     // Checking the whole block for UTF-8 is quicker. If it fails, each record is checked, so that
     // the error names the right one.
     let text = simdutf8::basic::from_utf8(&block.bytes).ok();
@@ -562,8 +594,7 @@ fn process(
         // The line number is part of the record's identity, so that equal lines get different
         // noise.
         let record = keys.noise.record(line, done.leaves_in[n]);
-        // A byte-order mark and the line end are not JSON; the line end stays.
-        let json = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes).trim_ascii();
+        let json = json_of(bytes);
         let end = &bytes[bytes.trim_ascii_end().len()..];
         let start = done.out.len();
         let outcome = match text {
@@ -575,24 +606,22 @@ fn process(
             None => executor.record(json, &record, scratch, &mut done.out),
         };
         let outcome = outcome.map_err(|error| FhirFileError::Record { line, error })?;
-        label_visits(executor, json, scratch, &mut done.out, start);
-        let is_written = done.out.len() > start;
-        let is_omitted = outcome == RecordOutcome::Written && !is_written;
-        recode_patients(executor, json, scratch, &mut done.out, start);
-        if scratch.may_hold_patients() {
-            executor.kept.observe(json, &done.out[start..]);
-            demographics::observe(
-                json,
-                is_written.then(|| &done.out[start..]),
-                line,
-                &mut done.part,
-            );
+        recode_and_observe(executor, json, line, scratch, &mut done, start);
+        let released = match &done.out[start..] {
+            [] => Err(scratch.withholding(outcome)),
+            released => Ok(released),
+        };
+        if let Some(visitor) = visitor {
+            visit(visitor, executor, &record, json, released)
+                .map_err(|error| FhirFileError::Record { line, error })?;
         }
+
         // An empty file is not JSON. A custodian's part of a dataset leaves the record out instead.
-        let has_notice =
-            !block.lines && keys.kinds.is_none() && (is_omitted || scratch.has_withheld(outcome));
+        let is_written = released.is_ok();
+        let is_withheld = released.is_err_and(|reason| reason != Withheld::Rule);
+        let has_notice = is_withheld && !block.lines && keys.kinds.is_none();
         if has_notice {
-            done.out.extend_from_slice(WITHHELD.as_bytes());
+            done.out.extend_from_slice(WITHHELD_NOTICE.as_bytes());
         }
         if is_written || has_notice {
             done.out.extend_from_slice(end);
@@ -613,6 +642,7 @@ fn process(
     }
     let records: Vec<_> =
         written.into_iter().map(|(place, opening)| (&done.out[place], opening)).collect();
+    done.visited = visitor.as_mut().map(Visitor::take).unwrap_or_default();
     done.leaves_out = openings.leaves(&records);
     Ok(done)
 }

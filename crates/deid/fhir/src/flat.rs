@@ -7,10 +7,10 @@ use foldhash::HashMap;
 use medveil_deid_core::action::Document;
 use medveil_deid_core::flat::{Rows, Table};
 use medveil_deid_core::job::Job;
-use medveil_deid_core::relabel::is_waiting;
 use memchr::memmem;
 
 use crate::content::Content;
+use crate::facts::table;
 use crate::file::{FhirFileError, for_each_record};
 use crate::model::Model;
 use crate::node::Node;
@@ -59,7 +59,7 @@ impl Flattener {
     }
 }
 
-/// Shows the id and the [attributes](recode::ATTRIBUTES) of each patient in a file.
+/// Shows the id and the [attributes](crate::ATTRIBUTES) of each patient in a file.
 pub fn read_patients(
     input: impl Read,
     lines: bool,
@@ -153,32 +153,6 @@ fn wording(concept: Option<Node<'_>>) -> [Cow<'_, str>; 2] {
 }
 
 impl<'a> Splicer<'a> {
-    /// The entries of the resources whose patients have withdrawn, or wait for a later delivery.
-    pub(crate) fn held_back(&mut self) -> Vec<usize> {
-        let review = &self.work.review;
-        if review.labeller.is_none() && review.refusers.is_empty() {
-            return Vec::new();
-        }
-        let (mut entries, mut has_others) = (Vec::new(), false);
-        for number in 0..self.tape.resources.len() {
-            if !self.find_patient_id(number as u32) {
-                continue;
-            }
-            let (review, patient) = (&self.work.review, &self.work.subject);
-            if review.refusers.contains(patient) || is_waiting(review.labeller.as_ref(), patient) {
-                entries.push(self.tape.resources[number].entry as usize);
-            } else {
-                has_others = true;
-            }
-        }
-        // The rest of their bundle, such as its drugs and doctors, tells of them too.
-        if !entries.is_empty() && !has_others {
-            entries = vec![0];
-        }
-        self.work.review.is_withheld |= entries.contains(&0);
-        entries
-    }
-
     /// Adds the rows of a record whose entries have their fates.
     pub(crate) fn flatten(&mut self) {
         let Some(mut flat) = self.work.review.flat.take() else { return };
@@ -190,14 +164,15 @@ impl<'a> Splicer<'a> {
         for members in flat.members.chunk_by(|a, b| a.resource == b.resource) {
             let number = members[0].resource;
             let entry = self.tape.resources[number as usize].entry;
-            if self.is_removed(entry) || !self.find_patient_id(number) {
+            if self.is_removed(entry) || !self.find_patient(number) {
                 continue;
             }
-            let (resource, patient) = (&self.tape.resources[number as usize], &*self.work.subject);
+            let resource = self.tape.index.get(number);
+            let patient = self.work.memory.patients.canonical();
             let name = Model::r4().get(resource.ty).name;
             let table = table(name);
             let found = Elements::find(self.text.as_bytes(), table, members);
-            if self.is_patient(number) {
+            if self.tape.index.is_patient(number) {
                 flat.patients.push((self.node(entry).at, patient.to_owned()));
                 if found.cells[0].is_none() {
                     continue;
@@ -249,10 +224,10 @@ impl<'a> Splicer<'a> {
 
     /// The ids of a Bundle's encounters, to which its other entries may refer by their `fullUrl`.
     fn encounters_by_url(&self) -> HashMap<Cow<'a, str>, Cow<'a, str>> {
-        let entries = self.tape.resources.iter().skip(1);
+        let entries = self.tape.index.all().iter().skip(1);
         (entries.filter(|resource| Model::r4().get(resource.ty).name == "Encounter"))
             .filter_map(|resource| {
-                let around = self.node(self.tape.entries[resource.entry as usize].parent);
+                let around = Node { bytes: self.text.as_bytes(), at: resource.holder? };
                 Some((around.member_text("fullUrl")?, resource.id?.of(self.text)))
             })
             .collect()
@@ -300,16 +275,5 @@ impl<'a> Splicer<'a> {
             b'"' => Some(scan::string(bytes, at).ok()?.of(self.text)),
             _ => Some(self.text[at..scan::number(bytes, at).ok()?].into()),
         }
-    }
-}
-
-pub(crate) fn table(resource_type: &str) -> Table {
-    match resource_type {
-        "Encounter" => Table::Visits,
-        "Condition" => Table::Diagnoses,
-        "Procedure" => Table::Procedures,
-        "Observation" => Table::Results,
-        _ if resource_type.starts_with("Medication") => Table::Drugs,
-        _ => Table::Others,
     }
 }

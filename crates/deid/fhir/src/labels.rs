@@ -13,27 +13,13 @@ use medveil_deid_core::known_list::KnownList;
 use medveil_identifiers::name::{is_eastern, is_western_name};
 use medveil_notes::{COMMON_WORDS, Cleaner, Finding, Known, Layer, Scope};
 
+use crate::actions::Refused;
+use crate::concepts::{CLINICAL, codings_with_label, is_standard};
 use crate::content::Content;
 use crate::node::Node;
-use crate::screen::{KeptValue, is_standard};
-use crate::splice::{Place, Refused, Splicer};
+use crate::screen::KeptValue;
+use crate::splice::{Place, Splicer};
 use crate::walk::Entry;
-
-/// The elements whose concepts name a diagnosis, a test, a procedure, a drug or a part of the body.
-const CLINICAL: [&str; 12] = [
-    "bodySite",
-    "category",
-    "code",
-    "form",
-    "itemCodeableConcept",
-    "manifestation",
-    "medicationCodeableConcept",
-    "method",
-    "reasonCode",
-    "route",
-    "targetDisease",
-    "vaccineCode",
-];
 
 impl Splicer<'_> {
     /// Cleans a label. One that has no word left is removed, so that its loss is counted.
@@ -43,14 +29,7 @@ impl Splicer<'_> {
         content: Content,
         text: &str,
     ) -> Result<Effect, Refused> {
-        let object = self.node(at.entry.parent);
-        let codings = match content {
-            Content::ConceptText => object.children("coding"),
-            _ => vec![object],
-        };
-        let has_display =
-            |coding: &&Node<'_>| coding.member_text("display").is_some_and(|shown| shown == text);
-        let codings: Vec<_> = codings.iter().filter(has_display).collect();
+        let codings = codings_with_label(self.node(at.entry.parent), content, text);
         let as_display =
             |coding: &Node<'_>| KeptValue::new(Content::Display, text, coding.bytes, coding.at);
         // A text that repeats a standard display stays like it, with any eponym in it.
@@ -71,7 +50,7 @@ impl Splicer<'_> {
         {
             return Ok(Effect::Kept);
         }
-        Ok(if has_word_outside_tags(&self.work.value) { effect } else { Effect::Removed })
+        Ok(if has_word_outside_tags(&self.work.memory.value) { effect } else { Effect::Removed })
     }
 
     /// Whether the concept or coding with this entry is one of [`CLINICAL`].

@@ -19,15 +19,18 @@ pub(crate) const MASKED: &str = concat!(
 pub(crate) const STATUS_ELEMENTS: [&str; 4] =
     ["abatement", "clinicalStatus", "deceased", "verificationStatus"];
 
+/// Whether the object around a required member can stay without it. `first` is the first byte of
+/// its value. An extension without its URL, a narrative without its text and an entry without its
+/// resource mean nothing. Some validators reject a choice of a primitive that has only its `_`
+/// sibling.
+pub(crate) fn can_mask(key: &str, first: u8) -> bool {
+    !matches!(key, "url" | "div" | "resource")
+        && (first == b'{' || Model::r4().choice(key).is_none())
+}
+
 impl Splicer<'_> {
-    /// Whether the object around a required member can stay without it. An extension without its
-    /// URL, a narrative without its text and an entry without its resource mean nothing. Some
-    /// validators reject a choice of a primitive that has only its `_` sibling.
     pub(crate) fn can_mask(&self, member: &Entry) -> bool {
-        let key = self.key(member);
-        let is_object = self.text.as_bytes()[member.value as usize] == b'{';
-        !matches!(&*key, "url" | "div" | "resource")
-            && (is_object || Model::r4().choice(&key).is_none())
+        can_mask(&self.key(member), self.text.as_bytes()[member.value as usize])
     }
 
     /// Masks the removed members that their objects require.
@@ -89,7 +92,7 @@ impl Splicer<'_> {
     fn choice_as_text(&self, member: &Entry) -> Option<String> {
         let (model, resource) = (Model::r4(), &self.tape.resources[member.resource as usize]);
         let property = format!("{}String", model.choice(&self.key(member))?);
-        let element = model.element(resource.ty, &property)?;
+        let element = model.element(self.tape.index.get(member.resource).ty, &property)?;
         (element.required && member.parent == resource.entry).then_some(property)
     }
 

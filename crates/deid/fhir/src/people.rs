@@ -5,20 +5,36 @@
 //! mean the same person, who has one date shift. So the first reference that is not a plain
 //! `Patient/id` makes an index of the entries, and later references are looked up there.
 
+use std::sync::Arc;
+
 use foldhash::{HashMap, HashMapExt};
-use medveil_deid_core::identity::Identifier;
+use medveil_deid_core::identity::{Identifier, PatientIndex};
 
 use crate::automaton::ACTOR;
+use crate::conditional::ConditionalReferences;
 use crate::criteria::{items, members};
 use crate::model::Model;
 use crate::reference::{Reference, Search};
+use crate::resources::{NONE, Resource, ResourceIndex};
 use crate::scan;
-use crate::splice::Splicer;
-use crate::walk::{NONE, Resource, Subject, Tape};
+
+/// Finds the patients of the resources of one record after the other.
+pub(crate) struct PatientFinder {
+    /// The targets of searches in all files of the run.
+    references: Arc<ConditionalReferences>,
+    index: Option<Arc<PatientIndex>>,
+    /// It is made at the first reference that needs it.
+    people: Option<People>,
+    /// The resource that was looked up last, and whether it has a subject.
+    last: Option<(u32, bool)>,
+    /// The id of that subject as the record has it, before the patient index is asked.
+    raw: String,
+    canonical: String,
+}
 
 /// The patients behind the references of one record.
 #[derive(Debug, Default)]
-pub(super) struct People {
+struct People {
     /// The patient's name by the `fullUrl` of the entry; `None` if the entry is not a patient.
     by_url: HashMap<String, Option<String>>,
     /// The patient's name by `system|value`, and by the value alone.
@@ -37,20 +53,14 @@ enum ReferenceTarget {
 }
 
 impl People {
-    /// Indexes the patients of the record that the tape describes.
-    fn collect(text: &str, tape: &Tape) -> People {
+    /// Indexes the patients of a record.
+    fn collect(text: &str, resources: &ResourceIndex) -> People {
         let mut people = People { by_url: HashMap::new(), by_identifier: HashMap::new() };
         let bytes = text.as_bytes();
-        for resource in tape.resources.iter().filter(|resource| resource.parent != NONE) {
-            let at = tape.entries[resource.entry as usize];
-            let is_patient = Model::r4().get(resource.ty).name == "Patient";
-            let url = tape
-                .entries
-                .get(at.parent as usize)
-                .and_then(|entry| member(text, entry.value as usize, "fullUrl"));
-            let name = is_patient.then(|| name(text, at.value as usize, url.as_deref())).flatten();
+        for resource in resources.all().iter().filter(|resource| resource.parent != NONE) {
+            let name = patient_name(text, resource);
             if let Some(name) = &name {
-                for (system, value) in identifiers(bytes, at.value as usize) {
+                for (system, value) in identifiers(bytes, resource.at) {
                     people
                         .by_identifier
                         .entry(format!("{system}|{value}"))
@@ -58,7 +68,7 @@ impl People {
                     people.by_identifier.entry(value).or_insert_with(|| name.clone());
                 }
             }
-            if let Some(url) = url {
+            if let Some(url) = full_url(text, resource) {
                 people.by_url.insert(url, name);
             }
         }
@@ -88,62 +98,112 @@ impl People {
     }
 }
 
-impl Splicer<'_> {
-    /// Finds the patient of a resource.
-    pub(super) fn find_subject(&mut self, resource: u32) {
-        if self.work.subject_of == Some(resource) {
-            return;
-        }
-        self.work.subject_of = Some(resource);
-        self.read_subject(resource);
-        let work = &mut *self.work;
-        work.raw_subject.clone_from(&work.subject);
-        let index = work.patients.as_ref();
-        if let Some(id) =
-            index.and_then(|index| index.patient(&Identifier::resource(&work.subject)))
-        {
-            id.clone_into(&mut work.subject);
+impl PatientFinder {
+    pub(crate) fn new(
+        references: Arc<ConditionalReferences>,
+        index: Option<Arc<PatientIndex>>,
+    ) -> PatientFinder {
+        PatientFinder {
+            references,
+            index,
+            people: None,
+            last: None,
+            raw: String::new(),
+            canonical: String::new(),
         }
     }
 
-    fn read_subject(&mut self, resource: u32) {
-        self.work.subject.clear();
-        let Resource { subject: last, id, .. } = self.tape.resources[resource as usize];
+    pub(crate) fn begin_record(&mut self) {
+        self.people = None;
+        self.last = None;
+    }
+
+    pub(crate) fn references(&self) -> &ConditionalReferences {
+        &self.references
+    }
+
+    /// The canonical id of the subject that was found last.
+    pub(crate) fn canonical(&self) -> &str {
+        &self.canonical
+    }
+
+    /// The same id as the record has it.
+    pub(crate) fn raw(&self) -> &str {
+        &self.raw
+    }
+
+    /// Whether a resource is about a patient, who is then the subject.
+    pub(crate) fn find_patient(&mut self, text: &str, all: &ResourceIndex, resource: u32) -> bool {
+        let has_patient = all.subjects(resource).next().is_some() || all.is_patient(resource);
+        if has_patient {
+            self.find_subject(text, all, resource);
+        }
+        has_patient
+    }
+
+    /// Finds the subject of a resource: its patient, or else the resource itself. Returns whether
+    /// either has a name.
+    pub(crate) fn find_subject(&mut self, text: &str, all: &ResourceIndex, resource: u32) -> bool {
+        if let Some((_, has_subject)) = self.last.filter(|(last, _)| *last == resource) {
+            return has_subject;
+        }
+        let has_subject = self.read_subject(text, all, resource);
+        self.last = Some((resource, has_subject));
+
+        let index = self.index.as_ref();
+        let known = index.and_then(|index| index.patient(&Identifier::resource(&self.raw)));
+        known.unwrap_or(&self.raw).clone_into(&mut self.canonical);
+        has_subject
+    }
+
+    /// The canonical id under which a roster must list the patient of a resource, if it has one.
+    pub(crate) fn find_enrolled(
+        &mut self,
+        text: &str,
+        all: &ResourceIndex,
+        resource: u32,
+    ) -> Option<&str> {
+        if !all.is_patient(resource) {
+            self.named_patient(text, all, resource)?;
+        }
+        self.find_subject(text, all, resource);
+        Some(&self.canonical)
+    }
+
+    fn read_subject(&mut self, text: &str, all: &ResourceIndex, resource: u32) -> bool {
+        self.raw.clear();
+
         // Most resources name their patient once by a plain reference, or are the patient.
-        if let Some(subject) = self.tape.subjects.get(last as usize) {
-            let reference = subject.reference.of(self.text);
-            if subject.before == NONE
-                && !subject.is_number
+        let mut subjects = all.subjects(resource);
+        if let (Some(subject), None) = (subjects.next(), subjects.next()) {
+            let reference = subject.reference.of(text);
+            if !subject.is_number
                 && let Reference::Id { before: "Patient/", id, .. } = Reference::parse(&reference)
             {
-                self.work.subject.push_str(id);
-                self.work.has_subject = true;
-                return;
+                self.raw.push_str(id);
+                return true;
             }
         }
-        let name = self.named_subject(last).or_else(|| match id {
-            Some(token) => Some(token.of(self.text).into_owned()),
-            None => self.own_name(resource),
+
+        let name = self.named_patient(text, all, resource).or_else(|| match all.get(resource).id {
+            Some(token) => Some(token.of(text).into_owned()),
+            None => patient_name(text, all.get(resource)),
         });
-        self.work.has_subject = name.is_some();
-        self.work.subject.push_str(&name.unwrap_or_default());
+        self.raw.extend(name.as_deref());
+        name.is_some()
     }
 
-    /// The patient named by the reference `last` and those before it.
-    pub(super) fn named_subject(&mut self, last: u32) -> Option<String> {
-        let chain = std::iter::successors(self.tape.subjects.get(last as usize), |subject| {
-            self.tape.subjects.get(subject.before as usize)
-        });
-        let mut subjects: Vec<Subject> = chain.copied().collect();
+    /// The patient whom the references of a resource name.
+    fn named_patient(&mut self, text: &str, all: &ResourceIndex, resource: u32) -> Option<String> {
+        let mut subjects = Vec::from_iter(all.subjects(resource));
         subjects.reverse();
         subjects.sort_by_key(|subject| (subject.preference, subject.is_number));
         subjects.into_iter().find_map(|subject| {
-            let reference = subject.reference.of(self.text);
-            if let Some(id) = self.work.references.patient(&reference) {
+            let reference = subject.reference.of(text);
+            if let Some(id) = self.references.patient(&reference) {
                 return Some(id);
             }
-            let tape = &*self.tape;
-            let people = self.work.people.get_or_insert_with(|| People::collect(self.text, tape));
+            let people = self.people.get_or_insert_with(|| People::collect(text, all));
             if subject.is_number {
                 let known = people.by_number(&reference);
                 return known
@@ -162,17 +222,18 @@ impl Splicer<'_> {
             }
         })
     }
+}
 
-    /// The name that the record uses for a Patient without an id.
-    fn own_name(&self, resource: u32) -> Option<String> {
-        let found = &self.tape.resources[resource as usize];
-        let entry = &self.tape.entries[found.entry as usize];
-        let is_patient = Model::r4().get(found.ty).name == "Patient";
-        let around =
-            self.tape.entries.get(entry.parent as usize).map(|around| around.value as usize);
-        let url = around.and_then(|at| member(self.text, at, "fullUrl"));
-        is_patient.then(|| name(self.text, entry.value as usize, url.as_deref())).flatten()
+/// The name that the record uses for a resource, if it is a Patient.
+fn patient_name(text: &str, resource: &Resource) -> Option<String> {
+    if Model::r4().get(resource.ty).name != "Patient" {
+        return None;
     }
+    name(text, resource.at, full_url(text, resource).as_deref())
+}
+
+fn full_url(text: &str, resource: &Resource) -> Option<String> {
+    member(text, resource.holder?, "fullUrl")
 }
 
 /// The name of the Patient at `at`: the id, else the first identifier, which stays the same in

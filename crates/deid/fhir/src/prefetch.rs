@@ -9,7 +9,7 @@ use crate::{FhirExecutor, Scratch, scan};
 impl FhirExecutor {
     /// Prepares the pseudonyms of up to [`PREFETCHED`] records.
     pub(crate) fn prefetch<'a>(&self, records: impl Iterator<Item = &'a str>, scratch: &Scratch) {
-        let rule = scratch.work.id_rule.map(|rule| &self.rules[rule as usize]);
+        let rule = scratch.work.memory.id_rule.map(|rule| self.rules.action(rule));
         let Some(action) = rule.and_then(|rule| rule.transform.as_ref()) else { return };
         let (finder, mut ids) = (Finder::new(REFERENCE), Vec::with_capacity(2 * PREFETCHED));
         let mut previous = [""; 4];

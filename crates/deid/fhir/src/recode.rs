@@ -9,34 +9,13 @@ use medveil_deid_core::kind::Kind;
 use memchr::memmem::{self, Finder};
 use serde_json::{Map, Value, json};
 
+use crate::facts::{ATTRIBUTES, tells_attribute};
 use crate::node::Node;
 use crate::{criteria, people, scan};
 
 /// Takes a patient's raw identifier, and changes the values of the format's attributes in place. An
 /// empty value is removed.
 pub type Recoder = Arc<dyn Fn(&str, &mut [String]) + Send + Sync>;
-
-/// The names and kinds of the values that a [`Recoder`] gets.
-pub const ATTRIBUTES: [(&str, Kind); 8] = [
-    ("Patient.gender", Kind::Sex),
-    ("Patient.birthDate", Kind::BirthDate),
-    ("Patient.maritalStatus", Kind::MaritalStatus),
-    ("Patient.address.city", Kind::Geography),
-    ("Patient.address.district", Kind::Geography),
-    ("Patient.address.state", Kind::Geography),
-    ("Patient.address.postalCode", Kind::Postcode),
-    ("Patient.address.country", Kind::Nationality),
-];
-
-/// The kind at a rule's path, if recoding replaces or removes all that the path matches.
-pub(super) fn kind_at(path: &str) -> Option<Kind> {
-    let mut kinds = path.split('|').map(|part| match part.trim() {
-        "Person.birthDate" | "RelatedPerson.birthDate" => Some(Kind::BirthDate),
-        part => ATTRIBUTES.iter().find(|(name, _)| *name == part).map(|(_, kind)| *kind),
-    });
-    let first = kinds.next()?;
-    first.filter(|_| kinds.all(|kind| kind == first))
-}
 
 /// Whether JSON may hold a Patient. An escape could spell the type in another way.
 pub(super) fn may_hold_patient(json: &[u8]) -> bool {
@@ -193,17 +172,6 @@ pub(crate) fn read_attributes(patient: Node<'_>) -> [String; ATTRIBUTES.len()] {
 
 fn text(node: Option<Node<'_>>, name: &str) -> String {
     node.and_then(|node| node.member_text(name)).unwrap_or_default().into_owned()
-}
-
-/// Whether an element of a resource is an attribute of a patient, or may repeat one.
-fn tells_attribute(resource: Option<&str>, element: &str) -> bool {
-    matches!(
-        (resource.unwrap_or_default(), element),
-        ("Patient" | "Person" | "RelatedPerson", "gender" | "birthDate" | "address" | "text")
-            | ("Patient", "maritalStatus" | "contact" | "extension")
-            | ("Condition" | "AllergyIntolerance", "onsetAge" | "abatementAge")
-            | ("Procedure", "performedAge")
-    )
 }
 
 /// Whether an observation, one of its components or an item of a questionnaire has a demographic as

@@ -7,7 +7,8 @@ use medveil_deid_core::relabel::{Fact, Label, Labeller, VisitLabels};
 use serde_json::Value;
 
 use crate::criteria::members;
-use crate::flat::{self, concept};
+use crate::facts::{fact_of, is_detail, table};
+use crate::flat::concept;
 use crate::masking::{MASKED, STATUS_ELEMENTS};
 use crate::model::{Element, Model, TypeId};
 use crate::node::Node;
@@ -181,61 +182,13 @@ impl<'a> Rewriter<'a> {
 
 /// The label of what a resource is about, with its code.
 fn main_label(node: Node<'_>, name: &str, labels: VisitLabels<'_>) -> Option<(Label, String)> {
-    let fact = flat::table(name).fact(1).filter(|fact| *fact != Fact::VisitType)?;
+    let fact = table(name).fact(1).filter(|fact| *fact != Fact::VisitType)?;
     let code = node.child("code").or_else(|| node.child("vaccineCode"));
     if fact == Fact::Event && code.is_none() {
         return None;
     }
     let code = code.and_then(concept).and_then(Node::text).unwrap_or_default();
     Some((labels.get(fact, &code), code.into_owned()))
-}
-
-/// What an element says, in an object of type `owner` that says `around`.
-fn fact_of(owner: TypeId, element: &Element, around: Option<Fact>) -> Option<Fact> {
-    const CONCEPT: &str = "CodeableConcept";
-    let model = Model::r4();
-    Some(match (model.get(owner).name, element.name, model.get(element.ty).name) {
-        (_, "birthDate", _) => return None,
-        ("Encounter", "period", _) => Fact::Discharge,
-        ("Period", "end", _) if around == Some(Fact::Discharge) => Fact::Discharge,
-        (_, _, "date" | "dateTime" | "instant") => Fact::Date,
-        ("Encounter", "class", _) => Fact::VisitType,
-        ("Encounter", "serviceType" | "type", _) => Fact::Department,
-        ("Encounter", "length" | "classHistory" | "location" | "hospitalization", _)
-        | ("Encounter.diagnosis", "rank", _)
-        | (_, "packageCode", _) => Fact::Echo,
-        (_, "reasonCode" | "diagnosis" | "conclusionCode" | "complication", CONCEPT)
-        | (_, "reasonReference", _) => Fact::Diagnosis,
-        (_, "procedure" | "procedureCode" | "productOrService", CONCEPT) => Fact::Procedure,
-        ("Reference", "display", _) => around?,
-        ("DiagnosticReport", "result", _) => Fact::Test,
-        (_, "medication", _) => Fact::Drug,
-        (name, "code" | "vaccineCode", CONCEPT) if model.find_resource(name).is_some() => {
-            flat::table(name).fact(1)?
-        }
-        (_, _, "Annotation" | "Attachment" | "Narrative" | "base64Binary" | "markdown")
-        | (_, "conclusion" | "description" | "summary" | "comment", "string") => Fact::Text,
-        _ => return None,
-    })
-}
-
-/// Whether an element may tell what its resource is about, as a site, a dose or a unit does.
-fn is_detail(element: &Element) -> bool {
-    const NEUTRAL: [&str; 10] = [
-        "Identifier",
-        "Meta",
-        "Period",
-        "Reference",
-        "boolean",
-        "code",
-        "date",
-        "dateTime",
-        "instant",
-        "uri",
-    ];
-    !NEUTRAL.contains(&Model::r4().get(element.ty).name)
-        && !STATUS_ELEMENTS.contains(&element.name)
-        && !matches!(element.name, "id" | "code" | "category" | "reasonCode")
 }
 
 /// A `CodeableConcept` or a `Coding` with its label. One that looks like no code becomes a text.

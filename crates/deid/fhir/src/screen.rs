@@ -12,10 +12,11 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
 use medveil_notes::{Cleaner, Scope};
 
+use crate::concepts::is_standard;
 use crate::content::Content;
-use crate::criteria::members;
+use crate::plain_text::{SHORTEST_ID, find_id, has_digit};
 use crate::splice::Splicer;
-use crate::walk::{Entry, NONE};
+use crate::walk::Entry;
 use crate::{extensions, scan};
 
 /// A value that its rule keeps.
@@ -175,45 +176,17 @@ impl Splicer<'_> {
     }
 
     pub(crate) fn identifies(&mut self, value: KeptValue<'_>, resource: u32) -> bool {
-        let has_patient = self.find_patient_id(resource);
-        let work = &mut *self.work;
+        let has_patient = self.find_patient(resource);
+        let patients = &self.work.memory.patients;
         let mut numbers = Vec::new();
         if has_patient {
-            numbers.extend([work.raw_subject.as_str(), work.subject.as_str()]);
+            numbers.extend([patients.raw(), patients.canonical()]);
             numbers.dedup();
-            numbers.extend(work.patients.iter().flat_map(|index| index.aliases(&work.subject)));
+            let index = self.rules.patients.iter();
+            numbers.extend(index.flat_map(|index| index.aliases(patients.canonical())));
         }
-        work.review.screen.identifies(value, &numbers)
+        self.work.review.screen.identifies(value, &numbers)
     }
-
-    /// Whether the resource is about a patient, whose id in the source is then `raw_subject`.
-    pub(crate) fn find_patient_id(&mut self, resource: u32) -> bool {
-        let has_patient =
-            self.tape.resources[resource as usize].subject != NONE || self.is_patient(resource);
-        if has_patient {
-            self.find_subject(resource);
-        }
-        has_patient
-    }
-}
-
-/// Whether the `Coding` at this offset is of a published code system.
-pub(crate) fn is_standard(bytes: &[u8], coding: usize) -> bool {
-    let system = members(bytes, coding).find(|(key, _)| key.raw(bytes) == b"system");
-    let system = system.filter(|(_, value)| bytes.get(*value) == Some(&b'"'));
-    let system = system.and_then(|(_, value)| scan::string(bytes, value).ok());
-    let system = system.map(|token| token.text(bytes)).unwrap_or_default();
-    STANDARDS.iter().any(|start| system.starts_with(start))
-}
-
-/// The offset of a patient's id in a text, unless the id is so plain that it occurs by chance.
-pub(crate) fn find_id(text: &str, id: &str) -> Option<usize> {
-    if id.len() < SHORTEST_ID || !has_digit(id) && id.len() < 20 {
-        return None;
-    }
-    let is_glue = |c: char| id.len() < 10 && c.is_ascii_digit();
-    let mut places = text.match_indices(id).map(|(at, _)| at);
-    places.find(|at| !text[..*at].ends_with(is_glue) && !text[at + id.len()..].starts_with(is_glue))
 }
 
 /// Whether the text refers to a person or a visit, as in `Patient/7`.
@@ -250,29 +223,6 @@ fn has_date(text: &str) -> bool {
         .map(|word| word.trim_matches(['-', '/', '.']))
         .any(|word| word.len() >= 8 && is_date(word))
 }
-
-fn has_digit(text: &str) -> bool {
-    text.bytes().any(|byte| byte.is_ascii_digit())
-}
-
-/// The beginnings of the names of published code systems.
-const STANDARDS: [&str; 13] = [
-    "http://loinc.org",
-    "http://snomed.info/sct",
-    "http://unitsofmeasure.org",
-    "http://www.whocc.no/atc",
-    "http://www.nlm.nih.gov/research/umls/rxnorm",
-    "http://dicom.nema.org/resources/ontology/DCM",
-    "http://hl7.org/fhir/",
-    "http://terminology.hl7.org/",
-    "urn:iso:std:",
-    "urn:ietf:bcp:",
-    "urn:oid:2.16.840.1.113883.5.",
-    "urn:oid:2.16.840.1.113883.6.",
-    "urn:oid:2.16.156.10011.",
-];
-
-const SHORTEST_ID: usize = 5;
 
 /// The number of values in each memory of a [`Screen`].
 const REMEMBERED: usize = 1 << 12;

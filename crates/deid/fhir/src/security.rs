@@ -95,6 +95,11 @@ impl Labels {
         Labels(self.0 & bits.fold(0, |a, b: u8| a | b))
     }
 
+    /// The length of the label with which the text begins, if it is written exactly as here.
+    pub(crate) fn length_at_start(text: &str) -> Option<usize> {
+        ALL.iter().find(|label| text.starts_with(label.text)).map(|label| label.text.len())
+    }
+
     /// Writes the labels as codings, with commas between them.
     pub fn write(self, out: &mut Vec<u8>) {
         let set = ALL.iter().enumerate().filter(|(bit, _)| self.0 >> bit & 1 == 1);

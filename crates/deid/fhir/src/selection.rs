@@ -49,13 +49,26 @@ impl Filter {
     pub fn scratch(&self) -> FilterScratch {
         FilterScratch {
             automaton: Automaton::new(Arc::clone(&self.program)),
-            tape: Tape { counts: vec![0; self.program.rule_count() + 1], ..Tape::default() },
+            tape: Tape::default(),
             skimmer: Skimmer::default(),
         }
     }
 
-    /// Adds the offsets of the record's resources that stay behind.
-    pub fn find(
+    /// The sorted offsets of the record's resources that any filter leaves behind.
+    pub fn unselected(
+        filters: &[Filter],
+        text: &str,
+        scratches: &mut [FilterScratch],
+    ) -> Result<Vec<u32>, Fault> {
+        let mut offsets = Vec::new();
+        for (filter, scratch) in filters.iter().zip(scratches) {
+            filter.find(text, scratch, &mut offsets)?;
+        }
+        offsets.sort_unstable();
+        Ok(offsets)
+    }
+
+    fn find(
         &self,
         text: &str,
         FilterScratch { automaton, tape, skimmer }: &mut FilterScratch,

@@ -13,100 +13,26 @@
 //! - A value that is not valid for its FHIR type is removed.
 
 use std::hash::BuildHasher;
-use std::sync::Arc;
 
 use foldhash::quality::FixedState;
-use medveil_deid_core::action::{Cell, Effect, Reads, Refusal, Secret, Transform};
-use medveil_deid_core::identity::PatientIndex;
-use medveil_deid_core::plan::Invalid;
+use medveil_deid_core::action::Effect;
 use medveil_deid_core::study::Record;
 
-use crate::automaton::{Automaton, Form, Role, RuleId, StateId};
-use crate::conditional::ConditionalReferences;
+use crate::actions::{ActionMemory, Actions, Operand, Position, Refused};
+use crate::automaton::{Automaton, Role, RuleId, StateId, Verdict};
 use crate::content::{Content, Review};
 use crate::model::Model;
-use crate::named::named;
-use crate::pattern::Pattern;
-use crate::people::People;
-use crate::reference::Search;
-use crate::scan::Token;
+use crate::rules::{FhirRules, Prepared};
+use crate::scan::{self, Token};
 use crate::security::Labels;
 use crate::walk::{ABSENT, Area, Entry, Fate, NONE, Tape, What};
-use crate::{primitive, scan};
-
-/// A rule's action, bound to its study.
-pub struct Prepared {
-    /// The transformation of one value; `None` for a rule that keeps or removes every value.
-    pub transform: Option<ByKind>,
-    /// Whether the outcome depends on the value alone, so that equal values stay equal everywhere.
-    pub by_value: bool,
-    /// The label that resources get.
-    pub labels: Labels,
-    /// Whether the action replaces identities. It then replaces only the id in a reference.
-    pub identity: bool,
-    /// Whether the key holder can restore the replaced values.
-    pub restorable: bool,
-    /// Whether the action moves dates by a shift that the plan relies on, which requires a day.
-    pub shifts: bool,
-    /// The privacy loss that its noise causes for one value: in millionths of epsilon, and delta in
-    /// units of `10^-12`.
-    pub cost: (u64, u64),
-}
-
-/// An action bound to the kinds of values that its elements can have.
-pub struct ByKind {
-    /// For values of no particular kind.
-    pub plain: Box<dyn Transform>,
-    /// For values of each of [`Form::KINDS`].
-    pub kinds: [Box<dyn Transform>; Form::KINDS.len()],
-}
-
-impl ByKind {
-    /// Whether the outcome depends on the value alone.
-    pub fn is_by_value(&self) -> bool {
-        [&self.plain]
-            .into_iter()
-            .chain(&self.kinds)
-            .all(|transform| transform.reads() == Reads::Value)
-    }
-
-    fn of(&self, form: Form) -> &dyn Transform {
-        let at = form.kind().and_then(|kind| Form::KINDS.iter().position(|k| *k == kind));
-        at.map_or(&*self.plain, |at| &*self.kinds[at])
-    }
-}
-
-/// A value that its action refuses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Refused {
-    /// The offset of the value.
-    pub offset: usize,
-    /// The reason.
-    pub refusal: Refusal,
-}
 
 /// Memory for the second step, apart from the tape. It is kept between records to save allocations.
 pub struct Workspace {
     pub(super) replacements: Vec<u8>,
     labels: Vec<Labels>,
-    /// The id of the patient of the resource that was looked up last.
-    pub(super) subject: String,
-    /// That id as the record has it, before the patient index is asked.
-    pub(super) raw_subject: String,
-    pub(super) has_subject: bool,
-    pub(super) subject_of: Option<u32>,
-    /// The patients behind the references of the record; made at the first reference that needs it.
-    pub(super) people: Option<People>,
-    /// The targets of searches in all files of the run.
-    pub(super) references: Arc<ConditionalReferences>,
-    pub(super) patients: Option<Arc<PatientIndex>>,
-    /// The canonical id that the next action reads in place of its value.
-    pub(super) patient: Option<String>,
+    pub(super) memory: ActionMemory,
     occurrences: Vec<u32>,
-    /// The rule that has last replaced an id.
-    pub(super) id_rule: Option<RuleId>,
-    /// The replacement of the current value.
-    pub(super) value: String,
     /// Recent replacements. The same patient, encounter and day recur in line after line.
     replaced: Vec<Replaced>,
     inserts: Vec<(u32, u32, u32)>,
@@ -114,8 +40,6 @@ pub struct Workspace {
     /// The number of bytes of the last written record up to the end of the first labels, if nothing
     /// else changes before them.
     pub opening: usize,
-    /// Values that were removed because their action could not read them.
-    pub invalid: u64,
 }
 
 /// A value as it is written in the record, and its replacement.
@@ -131,35 +55,20 @@ struct Replaced {
 const REPLACED: usize = 512;
 
 impl Workspace {
-    pub(super) fn new(
-        references: Arc<ConditionalReferences>,
-        patients: Option<Arc<PatientIndex>>,
-        review: Review,
-    ) -> Workspace {
+    pub(super) fn new(rules: &FhirRules, review: Review) -> Workspace {
         Workspace {
             replacements: Vec::new(),
             labels: Vec::new(),
-            subject: String::new(),
-            raw_subject: String::new(),
-            has_subject: false,
-            subject_of: None,
-            people: None,
-            references,
-            patients,
-            patient: None,
+            memory: ActionMemory::new(rules),
             occurrences: Vec::new(),
-            id_rule: None,
-            value: String::new(),
             replaced: Vec::new(),
             inserts: Vec::new(),
             review,
             opening: 0,
-            invalid: 0,
         }
     }
 
-    /// The number of values of the current record that each rule was applied to, without remembered
-    /// ones.
+    /// The number of values of the current record that each rule was applied to.
     pub fn values(&self) -> &[u32] {
         &self.occurrences
     }
@@ -204,20 +113,18 @@ pub struct Splicer<'a> {
     pub tape: &'a mut Tape,
     /// The automaton of the first step.
     pub automaton: &'a Automaton,
-    pub rules: &'a [Prepared],
+    pub rules: &'a FhirRules,
     /// The sorted offsets of the resources that `drop-row` rules leave out.
     pub unselected: &'a [u32],
     /// The identity of the record, for random choices.
     pub record: &'a Record<'a>,
-    /// The treatment of values that their action refuses.
-    pub invalid: Invalid,
     /// Memory that is used again for each record.
     pub work: &'a mut Workspace,
 }
 
 impl Splicer<'_> {
     /// Writes the output; `false` if the whole record is dropped.
-    pub fn run(mut self, out: &mut Vec<u8>) -> Result<bool, Refused> {
+    pub(crate) fn run(mut self, out: &mut Vec<u8>) -> Result<bool, Refused> {
         self.start();
         let unselected = self.unselected_entries();
         if unselected.contains(&0) {
@@ -229,9 +136,7 @@ impl Splicer<'_> {
                 What::Remove => self.remove(at),
                 What::Apply(rule, state) => match self.replace(at, rule, state)? {
                     Effect::Kept => {}
-                    Effect::Replaced => {
-                        self.label(entry.resource, self.rules[rule as usize].labels)
-                    }
+                    Effect::Replaced => self.label(entry.resource, self.rules.action(rule).labels),
                     Effect::Removed => self.remove(at),
                     Effect::DropRecord => {
                         let resource = self.tape.resources[entry.resource as usize].entry;
@@ -278,20 +183,23 @@ impl Splicer<'_> {
         work.labels.clear();
         work.labels.resize(self.tape.resources.len(), Labels::default());
         work.occurrences.clear();
-        work.occurrences.resize(self.rules.len(), 0);
-        work.subject_of = None;
-        work.people = None;
+        work.occurrences.resize(self.rules.actions.len(), 0);
+        work.memory.patients.begin_record();
     }
 
     /// Applies a rule to an entry's value, and notes the replacement if there is one.
     fn replace(&mut self, at: usize, rule: RuleId, state: StateId) -> Result<Effect, Refused> {
         let (entry, content) = (self.tape.entries[at], self.automaton.content(state));
-        if content.is_screened() && self.rules[rule as usize].transform.is_none() {
+        if content.is_screened() && self.automaton.verdict(state) == Verdict::Value {
             return Ok(self.screen(&entry, content));
         }
-        if content == Content::Text && self.work.review.withholds_comments {
+        if content == Content::Text && self.rules.withholds_comments {
             return Ok(Effect::Removed);
         }
+
+        // A value counts even if a detector removes it, so the noise of the others stays the same.
+        let occurrence = self.work.occurrences[rule as usize];
+        self.work.occurrences[rule as usize] += 1;
         if content == Content::Result
             && Model::r4().instance_name(self.automaton.ty(state)) == "string"
             && self.answers_with_identifier(&entry)
@@ -299,19 +207,20 @@ impl Splicer<'_> {
             return Ok(Effect::Removed);
         }
         let token = &self.text.as_bytes()[entry.value as usize..entry.end as usize];
-        let Prepared { by_value, identity, .. } = self.rules[rule as usize];
+        let Prepared { by_value, identity, .. } = *self.rules.action(rule);
         // With a patient index, a pseudonym also depends on the resource around it.
-        let by_value = by_value && !(identity && self.work.patients.is_some());
+        let by_value = by_value && !(identity && self.rules.patients.is_some());
         // The id of a resource does not recur, and would only displace others.
         let by_value = by_value && self.automaton.role(state) != Role::Id;
         let place = if by_value { Workspace::place(state, token) } else { 0 };
         let from = self.work.replacements.len();
         if !(by_value && self.work.recall(place, state, token)) {
-            let effect = self.apply(&entry, rule, state)?;
+            let effect = self.apply(&entry, rule, state, occurrence)?;
             if effect != Effect::Replaced {
                 return Ok(effect);
             }
-            let Workspace { replacements, value, .. } = &mut *self.work;
+            let Workspace { replacements, memory: ActionMemory { value, .. }, .. } =
+                &mut *self.work;
             match token.first() {
                 Some(b'"') => write_string(value, replacements),
                 _ => replacements.extend_from_slice(value.as_bytes()),
@@ -322,7 +231,7 @@ impl Splicer<'_> {
         }
         self.tape.entries[at].fate =
             Fate::Replace(offset(from), offset(self.work.replacements.len()));
-        if content == Content::Document && self.asks_who(rule) {
+        if content == Content::Document && self.rules.action(rule).cleans() {
             self.declare_plain_text(&entry);
         }
         Ok(Effect::Replaced)
@@ -349,92 +258,55 @@ impl Splicer<'_> {
         std::iter::successors(Some(container + 1), next).take_while(move |at| *at < end)
     }
 
-    /// Applies a rule to a value. If it is replaced, the new text is `work.value`.
-    fn apply(&mut self, entry: &Entry, rule: RuleId, state: StateId) -> Result<Effect, Refused> {
-        let prepared = &self.rules[rule as usize];
+    /// Applies a rule to a value. If it is replaced, the new text is in the memory of the actions.
+    fn apply(
+        &mut self,
+        entry: &Entry,
+        rule: RuleId,
+        state: StateId,
+        occurrence: u32,
+    ) -> Result<Effect, Refused> {
         let (start, end) = (entry.value as usize, entry.end as usize);
-        let quoted = self.text.as_bytes()[start] == b'"';
-        let token = match quoted {
-            true => Token { start: start + 1, end: end - 1, escaped: entry.escaped },
-            false => Token { start, end, escaped: false },
+        let token = match self.text.as_bytes()[start] {
+            b'"' => Token { start: start + 1, end: end - 1, escaped: entry.escaped },
+            _ => Token { start, end, escaped: false },
         };
         let text = token.of(self.text);
-        if prepared.shifts && primitive::is_partial_date(&text) {
-            // A year or month has no day that could be moved. If it stayed, it would hint at the
-            // true date.
-            return Ok(Effect::Removed);
+        let holder = self.node(entry.parent).at;
+        let position = Position { at: start, holder, resource: entry.resource, occurrence };
+        let operand = Operand::new(self.automaton, rule, state, position);
+        if !self.rules.action(rule).cleans() {
+            return self.actions().apply(&operand, &text);
         }
-        let ty = Model::r4().instance_name(self.automaton.ty(state));
-        let form = self.automaton.form(state);
-        let at = Place { rule, form, entry };
-        let effect = match (prepared.identity, form) {
-            (true, Form::Reference | Form::FullUrl) => self.rename_reference(&at, &text)?,
-            (true, Form::Search) => match Search::parse(&text) {
-                Some(search) => self.rename_search(&at, search)?,
-                None => Effect::Removed,
-            },
-            (true, _) if ty == "id" => {
-                self.work.id_rule = Some(rule);
-                self.rename_value(&at, &text, Pattern::Id)?
+
+        let at = Place { operand, entry };
+        let effect = match self.automaton.content(state) {
+            label @ (Content::Display | Content::ConceptText) => {
+                self.clean_label(&at, label, &text)?
             }
-            (true, _) => self.rename_value(&at, &text, Pattern::Any)?,
-            (false, _) if self.asks_who(rule) => match self.automaton.content(state) {
-                label @ (Content::Display | Content::ConceptText) => {
-                    self.clean_label(&at, label, &text)?
-                }
-                _ => self.clean(&at, ty, &text)?,
+            // A media type with a tag in it is none.
+            Content::MediaType => match self.clean_plain(&at, &text)? {
+                Effect::Replaced => Effect::Removed,
+                effect => effect,
             },
-            (false, _) => self.transform(&at, &text)?,
+            _ => self.clean(&at, &text)?,
         };
-        if effect != Effect::Replaced {
-            return Ok(effect);
-        }
-        let value = &self.work.value;
-        let is_object = self.text.as_bytes()[start] == b'{';
-        let is_token = is_object
-            || quoted
-            || scan::scalar(value.as_bytes(), 0) == Ok(value.len())
-                && !value.starts_with(['"', 'n']);
-        Ok(if is_token && primitive::fits(ty, value) { Effect::Replaced } else { Effect::Removed })
+        Ok(self.actions().if_valid(&operand, effect))
     }
 
-    /// Whether a rule looks for whom the record names.
-    fn asks_who(&self, rule: RuleId) -> bool {
-        self.rules[rule as usize].transform.as_ref().is_some_and(|by_kind| by_kind.plain.asks_who())
+    pub(super) fn actions(&mut self) -> Actions<'_> {
+        Actions {
+            text: self.text,
+            resources: &self.tape.index,
+            rules: self.rules,
+            record: self.record,
+            memory: &mut self.work.memory,
+        }
     }
 
-    /// Applies an action to a text. If it is replaced, the new text is `work.value`.
-    pub(super) fn transform(&mut self, at: &Place<'_>, text: &str) -> Result<Effect, Refused> {
-        let prepared = &self.rules[at.rule as usize];
-        let Some(by_kind) = &prepared.transform else { return Ok(Effect::Removed) };
-        let occurrence = self.work.occurrences[at.rule as usize];
-        self.work.occurrences[at.rule as usize] += 1;
-        if !prepared.by_value {
-            self.find_subject(at.entry.resource);
-        }
-        if by_kind.plain.asks_who() {
-            self.record.tell(|| named(self.text));
-        }
-        let work = &mut *self.work;
-        let subject = (!prepared.by_value && work.has_subject).then_some(Secret(&work.subject));
-        let cell = Cell { value: Secret(text), subject, record: self.record, occurrence };
-        work.value.clear();
-        let action = by_kind.of(at.form);
-        let outcome = match work.patients.as_ref().zip(work.patient.take()) {
-            Some((index, patient)) => index.pseudonymize(action, &patient, &cell, &mut work.value),
-            None => action.for_others().unwrap_or(action).apply(&cell, &mut work.value),
-        };
-        outcome.or_else(|refusal| self.refuse(at, refusal))
-    }
-
-    pub(super) fn refuse(&mut self, at: &Place<'_>, refusal: Refusal) -> Result<Effect, Refused> {
-        match self.invalid {
-            Invalid::Redact if !refusal.is_unknown_patient() => {
-                self.work.invalid += 1;
-                Ok(Effect::Removed)
-            }
-            _ => Err(Refused { offset: at.entry.value as usize, refusal }),
-        }
+    /// Whether a resource is about a patient, whose id the memory of the actions then has.
+    pub(super) fn find_patient(&mut self, resource: u32) -> bool {
+        self.work.memory.patients.find_patient(self.text, &self.tape.index, resource)
     }
 
     /// Removes an entry, and everything that would be empty or invalid without it.
@@ -468,7 +340,7 @@ impl Splicer<'_> {
         let mut at = resource;
         while at != NONE {
             self.work.labels[at as usize] = self.work.labels[at as usize].and(labels);
-            at = self.tape.resources[at as usize].parent;
+            at = self.tape.index.get(at).parent;
         }
     }
 
@@ -606,10 +478,9 @@ impl Splicer<'_> {
     }
 }
 
-/// A value that a rule is applied to.
+/// A text that is cleaned, with its entry.
 pub(super) struct Place<'a> {
-    pub(super) rule: RuleId,
-    pub(super) form: Form,
+    pub(super) operand: Operand,
     pub(super) entry: &'a Entry,
 }
 

@@ -6,9 +6,7 @@
 
 use crate::automaton::{Automaton, Edge, NO_EDGE, Policy, Role, RuleId, StateId, Target, Verdict};
 use crate::content::{Content, Review};
-use crate::criteria::members;
 use crate::model::{Model, TypeId};
-use crate::reference::Reference;
 use crate::scan;
 use crate::scan::{Fault, FaultKind, MAX_DEPTH, Skimmer, Token, fault, space};
 
@@ -16,8 +14,9 @@ mod review;
 mod tape;
 mod trace;
 
-pub use self::tape::{ABSENT, Area, Entry, Fate, NONE, Resource, Subject, Tape, What};
+pub use self::tape::{ABSENT, Area, Entry, Fate, ResourceEntry, Tape, What};
 pub(crate) use self::trace::Trace;
+pub use crate::resources::NONE;
 
 /// The place of a value in the record.
 #[derive(Clone, Copy)]
@@ -42,8 +41,6 @@ pub struct Walker<'a> {
     resource: u32,
     contained: u32,
     siblings: Vec<(Token, u32)>,
-    /// The places in the tape's counts that were raised, in order.
-    counted: Vec<usize>,
     review: Option<&'a mut Review>,
 }
 
@@ -66,7 +63,6 @@ impl<'a> Walker<'a> {
             resource: NONE,
             contained: 0,
             siblings: Vec::new(),
-            counted: Vec::with_capacity(32),
             review: None,
         }
     }
@@ -138,16 +134,15 @@ impl<'a> Walker<'a> {
             (Verdict::Apply(rule), Some(b'"')) => self.apply_to_string(place, state, rule, at),
             (Verdict::Apply(rule), Some(b'-' | b'0'..=b'9' | b't' | b'f')) => {
                 let end = scan::scalar(self.bytes, at)?;
-                self.count(rule as usize);
                 self.push(place, at, end, What::Apply(rule, state));
                 Ok(end)
             }
             (Verdict::Replace(rule), Some(b'{')) => {
-                if let Role::Subject(preference) = self.automaton.role(state) {
-                    self.note_inside(preference, at);
+                if self.contained == 0 {
+                    let role = self.automaton.role(state);
+                    self.tape.index.note_inside(self.resource, role, at, self.text);
                 }
                 let end = self.skimmer.value(self.bytes, at, depth)?;
-                self.count(rule as usize);
                 self.push(place, at, end, What::Apply(rule, state));
                 Ok(end)
             }
@@ -160,7 +155,7 @@ impl<'a> Walker<'a> {
                 if role != Role::None && first == Some(&b'"') {
                     self.note(role, scan::string(self.bytes, at)?);
                 }
-                self.remove(place, state, at, depth)
+                self.remove(place, at, depth)
             }
             (Verdict::Undecided, _) => {
                 let decided = self.automaton.decide(state, self.bytes, at);
@@ -187,7 +182,6 @@ impl<'a> Walker<'a> {
     ) -> Result<usize, Fault> {
         let token = scan::string(self.bytes, at)?;
         self.note(self.automaton.role(state), token);
-        self.count(rule as usize);
         let entry = self.push(place, at, token.end + 1, What::Apply(rule, state));
         self.tape.entries[entry as usize].escaped = token.escaped;
         Ok(token.end + 1)
@@ -318,7 +312,7 @@ impl<'a> Walker<'a> {
             }
             // `meta.security` must be a list, since labels are added to it.
             Target::Element if edge.role == Role::Security && self.bytes.get(at) != Some(&b'[') => {
-                self.remove(place, edge.child, at, depth)
+                self.remove(place, at, depth)
             }
             Target::Element if edge.verdict == Verdict::Walk && first == Some(&b'{') => {
                 self.object(place, edge.child, at, depth)
@@ -353,7 +347,7 @@ impl<'a> Walker<'a> {
         depth: u32,
     ) -> Result<usize, Fault> {
         if verdict == Verdict::Remove {
-            return self.remove(place, state, at, depth);
+            return self.remove(place, at, depth);
         }
         if let Some(end) = self.repeat(place, state, at, depth) {
             return Ok(end);
@@ -373,7 +367,7 @@ impl<'a> Walker<'a> {
     ) -> Result<usize, Fault> {
         let role = self.automaton.role(state);
         if role == Role::Meta {
-            return self.remove(place, state, open, depth);
+            return self.remove(place, open, depth);
         }
         let entry = self.open(place, open, depth)?;
         let (end, items, content) =
@@ -448,7 +442,7 @@ impl<'a> Walker<'a> {
         depth: u32,
     ) -> Result<usize, Fault> {
         if self.bytes.get(at) != Some(&b'{') {
-            return self.remove(place, edge.child, at, depth);
+            return self.remove(place, at, depth);
         }
         let ty = match self.resource_type(at, depth) {
             // One faulty entry need not cost the whole Bundle.
@@ -464,7 +458,7 @@ impl<'a> Walker<'a> {
                 return fault(at, FaultKind::UnknownResource);
             }
             self.tape.unknown_resources += 1;
-            return self.remove(place, edge.child, at, depth);
+            return self.remove(place, at, depth);
         };
         let state = self.root(ty, Some(edge.child), at);
         let outer = self.resource;
@@ -498,18 +492,11 @@ impl<'a> Walker<'a> {
         at: usize,
         depth: u32,
     ) -> Result<usize, Fault> {
-        let resource = Resource {
-            ty,
-            entry: offset(self.tape.entries.len()),
-            parent: self.resource,
-            type_end: 0,
-            id: None,
-            subject: NONE,
-            meta: None,
-            security: None,
-        };
-        self.resource = offset(self.tape.resources.len());
-        self.tape.resources.push(resource);
+        let holder =
+            self.tape.entries.get(place.parent as usize).map(|holder| holder.value as usize);
+        self.resource = self.tape.index.add(ty, at, holder, self.resource);
+        let entry = offset(self.tape.entries.len());
+        self.tape.resources.push(ResourceEntry { entry, type_end: 0, meta: None, security: None });
         self.object(place, state, at, depth)
     }
 
@@ -558,17 +545,8 @@ impl<'a> Walker<'a> {
     }
 
     /// Removes the value at `at`.
-    fn remove(
-        &mut self,
-        place: ValuePlace,
-        state: StateId,
-        at: usize,
-        depth: u32,
-    ) -> Result<usize, Fault> {
+    fn remove(&mut self, place: ValuePlace, at: usize, depth: u32) -> Result<usize, Fault> {
         let end = self.skimmer.value(self.bytes, at, depth)?;
-        let unruled = self.tape.counts.len() - 1;
-        let rule = self.automaton.govern(state).map_or(unruled, |rule| rule as usize);
-        self.count(rule);
         self.push(place, at, end, What::Remove);
         Ok(end)
     }
@@ -649,46 +627,11 @@ impl<'a> Walker<'a> {
         }
     }
 
-    /// Notes the reference in the object at `at`, which is not visited otherwise.
-    fn note_inside(&mut self, preference: u8, at: usize) {
-        let found = members(self.bytes, at).find(|(key, _)| key.of(self.text) == "reference");
-        if let Some((_, value)) = found
-            && self.bytes.get(value) == Some(&b'"')
-            && let Ok(token) = scan::string(self.bytes, value)
-        {
-            self.note(Role::SubjectReference(preference), token);
-        }
-    }
-
     /// Remembers the id of the resource, or the reference to its patient.
     #[inline]
     fn note(&mut self, role: Role, token: Token) {
-        if matches!(role, Role::Id | Role::SubjectReference(_) | Role::SubjectNumber(_))
-            && self.contained == 0
-        {
-            let resource = &mut self.tape.resources[self.resource as usize];
-            match role {
-                Role::Id => resource.id = Some(token),
-                Role::SubjectReference(preference) | Role::SubjectNumber(preference) => {
-                    let is_number = role == Role::SubjectNumber(preference);
-                    if is_number || Reference::may_be_patient(&token.of(self.text)) {
-                        let subject = Subject {
-                            preference,
-                            reference: token,
-                            is_number,
-                            before: resource.subject,
-                        };
-                        resource.subject = offset(self.tape.subjects.len());
-                        self.tape.subjects.push(subject);
-                    }
-                }
-                Role::None
-                | Role::Holder(_)
-                | Role::Subject(_)
-                | Role::SubjectIdentifier(_)
-                | Role::Meta
-                | Role::Security => {}
-            }
+        if role != Role::None && self.contained == 0 {
+            self.tape.index.note(self.resource, role, token, self.text);
         }
     }
 }

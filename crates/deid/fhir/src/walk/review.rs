@@ -76,7 +76,7 @@ impl<'a> Walker<'a> {
         depth: u32,
     ) -> Result<usize, Fault> {
         let entry = self.tape.entries.len();
-        let end = self.remove(place, state, at, depth)?;
+        let end = self.remove(place, at, depth)?;
         if self.bytes[at] != b'n' && self.automaton.ty(state) != TypeId::UNKNOWN {
             // STU3 has codes where R4 has concepts for a status, which may be "refuted".
             let is_status = !place.item

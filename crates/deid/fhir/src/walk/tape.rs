@@ -1,11 +1,7 @@
 //! The changes that a walk notes for one record.
 
 use crate::automaton::{RuleId, StateId};
-use crate::model::TypeId;
-use crate::scan::Token;
-
-/// Stands for no entry, no record and the like.
-pub const NONE: u32 = u32::MAX;
+use crate::resources::ResourceIndex;
 
 /// Stands for a missing list in [`Tape::pairs`].
 pub const ABSENT: u32 = u32::MAX - 1;
@@ -15,29 +11,27 @@ pub const ABSENT: u32 = u32::MAX - 1;
 pub struct Tape {
     /// The entries in the order of the bytes. Containers stand before their content.
     pub entries: Vec<Entry>,
-    /// The resources. Contained ones are part of the resource around them.
-    pub resources: Vec<Resource>,
-    /// The references that may name patients.
-    pub subjects: Vec<Subject>,
+    /// The resources, and whom they are about.
+    pub index: ResourceIndex,
+    /// The entries of these resources.
+    pub resources: Vec<ResourceEntry>,
     /// Lists of primitives with the lists of their `_` siblings, which are aligned by position.
-    /// Each is the number of an entry, [`NONE`] if nothing in the list changes, or [`ABSENT`].
+    /// Each is the number of an entry, [`NONE`](super::NONE) if nothing in the list changes, or
+    /// [`ABSENT`].
     pub pairs: Vec<(u32, u32)>,
     /// Whether the record itself has a property that FHIR R4 does not have.
     pub unknown_property: bool,
     /// Resources of unknown types that were removed.
     pub unknown_resources: u64,
-    /// The number of elements that each rule governs. The last number counts elements that no rule
-    /// governs and that were removed.
-    pub counts: Vec<u64>,
 }
 
 impl Tape {
-    /// Clears the record, but keeps the counts.
+    /// Clears the record. The number of unknown resources stays.
     pub fn clear(&mut self) {
         self.entries.clear();
         self.resources.clear();
         self.pairs.clear();
-        self.subjects.clear();
+        self.index.clear();
         self.unknown_property = false;
     }
 }
@@ -106,36 +100,16 @@ pub enum Fate {
     Replace(u32, u32),
 }
 
-/// A resource of the record.
+/// The places of a resource at which it is changed.
 #[derive(Debug)]
-pub struct Resource {
-    /// Its type.
-    pub ty: TypeId,
+pub struct ResourceEntry {
     pub entry: u32,
-    /// The resource around it, such as its Bundle.
-    pub parent: u32,
     /// The byte after the value of `resourceType`.
     pub type_end: u32,
-    pub id: Option<Token>,
-    /// The last of its references in [`Tape::subjects`], or [`NONE`].
-    pub subject: u32,
     /// Its `meta`.
     pub meta: Option<Area>,
     /// Its `meta.security`.
     pub security: Option<Area>,
-}
-
-/// A reference that may name a resource's patient.
-#[derive(Clone, Copy, Debug)]
-pub struct Subject {
-    /// The rank of the reference; the smallest wins.
-    pub preference: u8,
-    /// A reference, or the value of an identifier.
-    pub reference: Token,
-    /// Whether it is the value of an identifier.
-    pub is_number: bool,
-    /// The previous reference of the same resource, or [`NONE`].
-    pub before: u32,
 }
 
 /// An object or list that labels may be inserted into.

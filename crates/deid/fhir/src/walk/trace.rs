@@ -13,15 +13,12 @@ pub(crate) struct Trace {
     /// The number that the first entry had.
     first: u32,
     items: Vec<Item>,
-    /// The places in the tape's counts that were raised.
-    counted: Vec<usize>,
 }
 
 impl Trace {
     pub(crate) fn clear(&mut self) {
         self.entries.clear();
         self.items.clear();
-        self.counted.clear();
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -30,9 +27,7 @@ impl Trace {
 
     /// The bytes that it has allocated.
     pub(crate) fn size(&self) -> usize {
-        self.entries.capacity() * size_of::<Entry>()
-            + self.items.capacity() * size_of::<Item>()
-            + self.counted.capacity() * size_of::<usize>()
+        self.entries.capacity() * size_of::<Entry>() + self.items.capacity() * size_of::<Item>()
     }
 }
 
@@ -41,7 +36,6 @@ impl Trace {
 pub(super) struct Mark {
     entries: usize,
     items: usize,
-    counted: usize,
     /// The notes that no trace holds.
     others: u64,
 }
@@ -50,11 +44,10 @@ impl Walker<'_> {
     #[inline]
     pub(super) fn mark(&self) -> Mark {
         let tape = &*self.tape;
-        let others = tape.resources.len() + tape.pairs.len() + tape.subjects.len();
+        let others = tape.resources.len() + tape.pairs.len() + tape.index.subject_count();
         Mark {
             entries: tape.entries.len(),
             items: self.review.as_ref().map_or(0, |review| review.items.len()),
-            counted: self.counted.len(),
             others: others as u64 + tape.unknown_resources,
         }
     }
@@ -81,7 +74,6 @@ impl Walker<'_> {
             trace.first = offset(before.entries);
             trace.entries.extend(&self.tape.entries[before.entries..]);
             trace.items.extend(items);
-            trace.counted.extend(&self.counted[before.counted..]);
         });
     }
 
@@ -123,10 +115,6 @@ impl Walker<'_> {
                 ..*entry
             }));
         }
-        for rule in &trace.counted {
-            self.tape.counts[*rule] += 1;
-            self.counted.push(*rule);
-        }
         if let Some(review) = &mut self.review {
             for item in &trace.items {
                 let entry = if item.entry == NONE { NONE } else { renumbered(item.entry) };
@@ -134,12 +122,5 @@ impl Walker<'_> {
             }
         }
         Some(end)
-    }
-
-    /// Counts an element for the rule that governs it.
-    #[inline]
-    pub(super) fn count(&mut self, rule: usize) {
-        self.tape.counts[rule] += 1;
-        self.counted.push(rule);
     }
 }

@@ -1,33 +1,36 @@
 //! Files of FHIR resources. A record is a line of NDJSON or a whole file, with a resource or a
 //! Bundle.
 
+use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use medveil_deid_core::account::Amendments;
+use medveil_decisions::fields::FieldReader;
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::identity::{Identifier, PatientIndex};
-use medveil_deid_core::job::{Job, Side};
+use medveil_deid_core::job::{Counts, Job, Side};
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Unmatched;
 use medveil_deid_core::relabel::Labeller;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_documents::MAX_SIZE;
 use medveil_errors::Message;
 use medveil_fhir::recode::Recoder;
 use medveil_fhir::{
-    ConditionalReferences, FhirExecutor, FhirFileError, Outline, Tally, demographics, owner,
+    ConditionalReferences, Diagnostics, FhirExecutor, FhirFields, FhirFileError, FhirRules,
+    Outline, WITHHELD_NOTICE, demographics, owner,
 };
 use medveil_report::Warning;
 use medveil_scratch::{Content, Storage};
 use medveil_table::Written;
 use medveil_words::Words;
 
-use super::contract::{Extent, Facts, FileFormat, Structure};
+use super::contract::{Extent, Facts, FileFormat, FormatReading, Records, Structure};
 use super::layout::{Layout, RecordAccess, RecordFault, RecordIndex, write_chosen};
 use super::recognise::UnknownFile;
 use super::{FormatError, content_report};
@@ -111,6 +114,22 @@ impl FileFormat for FhirFiles {
         _: &Job<'_>,
     ) -> Result<Option<Box<dyn RecordFormat>>, DatasetError> {
         Ok(Some(Box::new(ResourceRun::new(request)?)))
+    }
+
+    fn reading(
+        &self,
+        request: &Request<'_>,
+        sources: &[&Source],
+        job: &Job<'_>,
+    ) -> Result<Option<Box<dyn FormatReading>>, DatasetError> {
+        let mut rules =
+            FhirRules::new(request.plan, request.study, request.plan.recodes_locally())?;
+        rules.follow(resolve(ConditionalReferences::default(), sources, &rules, job)?);
+        Ok(Some(Box::new(ResourceReading {
+            rules,
+            sources: sources.iter().map(|source| source.path.clone()).collect(),
+            is_part: request.is_partial(),
+        })))
     }
 
     fn access(&'static self) -> Option<&'static dyn RecordAccess> {
@@ -246,12 +265,41 @@ impl RecordIndex for WholeFile {
     }
 }
 
+/// The resources of a release that is checked.
+struct ResourceReading {
+    rules: FhirRules,
+    sources: BTreeSet<PathBuf>,
+    is_part: bool,
+}
+
+impl FormatReading for ResourceReading {
+    fn records<'a>(
+        &'a self,
+        file: &'a Source,
+        job: &'a Job<'a>,
+    ) -> Result<Records<'a>, FormatError> {
+        // The notice in the file of a withheld resource is no record.
+        let may_be_notice = !is_ndjson(file) && !self.sources.contains(&file.path);
+        let records = medveil_fhir::read_records(file.content()?, is_ndjson(file), job);
+        Ok(Box::new(records.filter_map(move |record| match record {
+            Ok(record) if may_be_notice && record.trim_ascii() == WITHHELD_NOTICE.as_bytes() => {
+                None
+            }
+            record => Some(record.map_err(FormatError::from)),
+        })))
+    }
+
+    fn fields<'a>(&'a self, source: &'a Source) -> Box<dyn FieldReader + 'a> {
+        Box::new(FhirFields::new(&self.rules, source.reads_hidden_text()).of_part(self.is_part))
+    }
+}
+
 /// The resources of a run.
 struct ResourceRun {
     executor: FhirExecutor,
     index: Option<Arc<PatientIndex>>,
     patients: Assessor,
-    tally: Tally,
+    diagnostics: Diagnostics,
     /// Warnings about all files, which are reported with the first.
     warnings: Vec<Warning>,
 }
@@ -262,7 +310,7 @@ impl ResourceRun {
             executor: FhirExecutor::new(request.plan, request.study)?,
             index: request.study.patients().cloned(),
             patients: assessor_of_patients(demographics::spec(), request),
-            tally: Tally::default(),
+            diagnostics: Diagnostics::default(),
             warnings: Vec::new(),
         })
     }
@@ -270,7 +318,7 @@ impl ResourceRun {
 
 impl RecodableFormat for ResourceRun {
     fn attributes(&self) -> Vec<(&'static str, Kind)> {
-        medveil_fhir::recode::ATTRIBUTES.into()
+        medveil_fhir::ATTRIBUTES.into()
     }
 
     fn measured_attributes(&self) -> Vec<(&'static str, Kind)> {
@@ -313,10 +361,6 @@ impl RecodableFormat for ResourceRun {
 }
 
 impl RecordFormat for ResourceRun {
-    fn set_amendments(&mut self, amendments: Arc<Amendments>) {
-        self.executor.set_amendments(amendments);
-    }
-
     fn set_labeller(&mut self, labeller: Labeller) {
         self.executor.set_labeller(labeller);
     }
@@ -337,20 +381,8 @@ impl RecordFormat for ResourceRun {
         if request.is_partial() && journaled.is_none() {
             return Ok(());
         }
-        let mut references = ConditionalReferences::journaled(journaled.cloned());
-        for source in sources.iter().filter(|source| !source.outline.lacks_searches) {
-            references
-                .collect(content(source)?, is_ndjson(source), job)
-                .map_err(|error| in_source(source, error))?;
-        }
-        if references.is_empty() {
-            return Ok(());
-        }
-        for source in sources {
-            references
-                .resolve(content(source)?, is_ndjson(source), &self.executor, job)
-                .map_err(|error| in_source(source, error))?;
-        }
+        let references = ConditionalReferences::journaled(journaled.cloned());
+        let references = resolve(references, sources, self.executor.rules(), job)?;
         self.warnings.extend(unresolved(&references));
         self.executor.follow(references);
         Ok(())
@@ -366,6 +398,7 @@ impl RecordFormat for ResourceRun {
         let (executor, patients) = (&self.executor, &mut self.patients);
         let (reads_hidden, hidden_before) =
             (source.reads_hidden_text(), executor.content().hidden_texts);
+        let mut account = task.account();
         let done = task.write(lines, job, |input, outgoing, order| {
             medveil_fhir::deidentify_to(
                 outgoing,
@@ -377,20 +410,24 @@ impl RecordFormat for ResourceRun {
                 suite,
                 keys,
                 patients,
+                &mut account,
                 job,
             )
             .map_err(|error| in_source(source, error))
         })?;
-        self.tally.add(&done.tally);
+        self.diagnostics.add(&done.diagnostics);
 
         let has_hidden = self.executor.content().hidden_texts > hidden_before;
         let (warning, advice) = source.unanswered_text(has_hidden).unzip();
         self.warnings.extend(warning);
         Ok(SourceChanges {
             format: done.format,
-            rules: done.rule_counts(request.plan),
-            otherwise: ("no rule", "drop"),
-            loss: done.tally.loss(),
+            rules: with_unreadable(account.finish().to_list(), &done.diagnostics),
+            otherwise: match request.plan.head.unmatched {
+                Unmatched::Drop => ("no rule", "drop"),
+                Unmatched::Keep => ("no rule", "keep"),
+            },
+            loss: done.diagnostics.loss(),
             input: done.input,
             output: done.output,
             dropped: done.dropped,
@@ -403,7 +440,7 @@ impl RecordFormat for ResourceRun {
     }
 
     fn warnings(&self) -> Vec<Warning> {
-        content_report::fhir_warnings(&self.executor.content(), self.tally.unknown_types)
+        content_report::fhir_warnings(&self.executor.content(), self.diagnostics.unknown_types)
     }
 
     fn finish(self: Box<Self>) -> FormatPatients {
@@ -415,7 +452,7 @@ impl RecordFormat for ResourceRun {
                 identified: self.executor.kept_identifiers(),
                 ..self.patients.finish()
             },
-            met: self.tally.met,
+            met: self.diagnostics.met,
         }
     }
 }
@@ -446,6 +483,42 @@ pub(super) fn has_hidden_text(source: &Source) -> bool {
             return true;
         }
     }
+}
+
+/// Finds the targets of the conditional references in all sources.
+fn resolve(
+    mut references: ConditionalReferences,
+    sources: &[&Source],
+    rules: &FhirRules,
+    job: &Job<'_>,
+) -> Result<ConditionalReferences, DatasetError> {
+    for source in sources.iter().filter(|source| !source.outline.lacks_searches) {
+        references
+            .collect(content(source)?, is_ndjson(source), job)
+            .map_err(|error| in_source(source, error))?;
+    }
+    if references.is_empty() {
+        return Ok(references);
+    }
+    for source in sources {
+        references
+            .resolve(content(source)?, is_ndjson(source), rules, job)
+            .map_err(|error| in_source(source, error))?;
+    }
+    Ok(references)
+}
+
+/// Tells apart the removed values that their actions could not read.
+fn with_unreadable(
+    mut rules: Vec<(Option<usize>, Counts)>,
+    diagnostics: &Diagnostics,
+) -> Vec<(Option<usize>, Counts)> {
+    for (rule, counts) in &mut rules {
+        let unreadable = rule.and_then(|rule| diagnostics.unreadable.get(rule));
+        counts.invalid = counts.removed.min(unreadable.copied().unwrap_or_default());
+        counts.removed -= counts.invalid;
+    }
+    rules
 }
 
 fn is_ndjson(source: &Source) -> bool {

@@ -52,7 +52,7 @@ pub(super) fn read(folder: &Path, files: &[FileReceipt], shown: &mut Shown, job:
 fn attributes(file: &FileReceipt) -> Option<(Format, Vec<(&'static str, Kind)>)> {
     let format = Format::described(&file.format)?;
     let attributes = match format {
-        Format::FhirJson | Format::FhirNdjson => medveil_fhir::recode::ATTRIBUTES.into(),
+        Format::FhirJson | Format::FhirNdjson => medveil_fhir::ATTRIBUTES.into(),
         Format::Hl7 => medveil_hl7::recoded_attributes(),
         Format::Dicom => medveil_dicom::recoded_attributes(),
         Format::Text if file.format == cda::FORMAT => medveil_documents::cda::ATTRIBUTES.into(),

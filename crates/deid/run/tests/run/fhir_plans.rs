@@ -1,19 +1,19 @@
 //! Tests on FHIR resources that the built-in plans do what the standards require.
 
 use medveil_deid_core::plan::builtin;
-use medveil_fhir::{FhirExecutor, Tally};
+use medveil_fhir::{Diagnostics, FhirExecutor};
 use serde_json::{Value, json};
 
 use crate::common::study;
 
-fn release(plan: &str, resource: &Value) -> (Value, Tally) {
+fn release(plan: &str, resource: &Value) -> (Value, Diagnostics) {
     let (plan, study) = (builtin::find(plan).unwrap().plan(), study());
     let executor = FhirExecutor::new(&plan, &study).unwrap_or_else(|e| panic!("{e}"));
     let (mut scratch, mut out) = (executor.scratch(), Vec::new());
     let noise = study.noise("file");
     let text = resource.to_string();
     executor.record(text.as_bytes(), &noise.record(0, [0; 32]), &mut scratch, &mut out).unwrap();
-    (serde_json::from_slice(&out).unwrap(), executor.tally(&scratch))
+    (serde_json::from_slice(&out).unwrap(), executor.diagnostics(&scratch))
 }
 
 fn laboratory(loinc: &str, value: f64) -> Value {
@@ -29,12 +29,12 @@ fn laboratory(loinc: &str, value: f64) -> Value {
 #[test]
 fn diabetes_research_adds_noise_to_glucose_and_says_what_it_costs() {
     for (loinc, value) in [("15074-8", 5.4321), ("4548-4", 7.6543)] {
-        let (released, tally) = release("diabetes-research", &laboratory(loinc, value));
+        let (released, diagnostics) = release("diabetes-research", &laboratory(loinc, value));
         assert_ne!(released["valueQuantity"]["value"], value, "{loinc}");
-        assert_eq!(tally.loss().map(|loss| loss.epsilon), Some(4.0), "{loinc}");
+        assert_eq!(diagnostics.loss().map(|loss| loss.epsilon), Some(4.0), "{loinc}");
     }
-    let (sodium, tally) = release("diabetes-research", &laboratory("2951-2", 140.5));
-    assert_eq!((&sodium["valueQuantity"]["value"], tally.loss()), (&json!(140.5), None));
+    let (sodium, diagnostics) = release("diabetes-research", &laboratory("2951-2", 140.5));
+    assert_eq!((&sodium["valueQuantity"]["value"], diagnostics.loss()), (&json!(140.5), None));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! second implementation, and no input causes a panic.
 
 use medveil_fhir::path::Path;
-use medveil_fhir::{FhirExecutor, RecordOutcome, Scratch, Tally};
+use medveil_fhir::{Diagnostics, FhirExecutor, RecordOutcome, Scratch};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -345,7 +345,7 @@ proptest! {
         let study = study();
         let noise = study.noise("file");
         let mut used = executor.scratch();
-        let mut tallies = Vec::new();
+        let mut parts = Vec::new();
         // Each record is processed twice. The second time, all of it has been met before.
         for (record, damage, at, byte) in records.iter().flat_map(|record| [record, record]) {
             let mut text = match damage {
@@ -365,11 +365,11 @@ proptest! {
             };
             let mut fresh = executor.scratch();
             prop_assert_eq!(apply(&mut used), apply(&mut fresh));
-            tallies.push(executor.tally(&fresh));
+            parts.push(executor.diagnostics(&fresh));
         }
-        let mut sum = Tally::default();
-        tallies.iter().for_each(|tally| sum.add(tally));
+        let mut sum = Diagnostics::default();
+        parts.iter().for_each(|diagnostics| sum.add(diagnostics));
         sum.rules.resize(rules.len(), 0);
-        prop_assert_eq!(executor.tally(&used), sum);
+        prop_assert_eq!(executor.diagnostics(&used), sum);
     }
 }

@@ -233,15 +233,18 @@ fn types_that_fhir_does_not_have_are_refused_or_left_out() {
     let error = run(KEEP, &[], alien).unwrap_err();
     assert_eq!(error.reason, RecordFault::Malformed(FaultKind::UnknownResource));
     let lenient = &format!("{KEEP}\ninvalid = \"redact\"");
-    let (outcome, out, tally) = run(lenient, &[], alien).unwrap();
-    assert_eq!((outcome, out.as_str(), tally.unknown_types), (RecordOutcome::UnknownType, "", 1));
+    let (outcome, out, diagnostics) = run(lenient, &[], alien).unwrap();
+    assert_eq!(
+        (outcome, out.as_str(), diagnostics.unknown_types),
+        (RecordOutcome::UnknownType, "", 1)
+    );
     let bundle = format!(
         r#"{{"resourceType":"Bundle","entry":[{{"fullUrl":"urn:uuid:1","resource":{alien}}},{{"resource":{{"resourceType":"Basic"}}}}]}}"#
     );
-    let (_, out, tally) = run(lenient, &[], &bundle).unwrap();
+    let (_, out, diagnostics) = run(lenient, &[], &bundle).unwrap();
     assert!(
         out.contains(r#""entry":[{"resource":{"resourceType":"Basic"}}]"#)
-            && tally.unknown_types == 1,
+            && diagnostics.unknown_types == 1,
         "{out}"
     );
     assert!(matches!(

@@ -247,8 +247,9 @@ fn unreadable_values_stop_the_run_or_go_as_the_plan_says() {
         ("Patient.birthDate", RecordFault::Refused(Refusal::NotADate))
     );
     assert!(!format!("{error} {error:?}").contains("secret"));
-    let (_, out, tally) = run(&format!("{KEEP}\ninvalid = \"redact\""), &rules, record).unwrap();
-    assert!(!out.contains("birthDate") && tally.invalid == 1);
+    let (_, out, diagnostics) =
+        run(&format!("{KEEP}\ninvalid = \"redact\""), &rules, record).unwrap();
+    assert!(!out.contains("birthDate") && diagnostics.unreadable == [1]);
 }
 
 #[test]
@@ -351,24 +352,12 @@ fn an_element_that_selects_resources_is_left_to_the_other_rules() {
 fn a_rule_can_drop_the_record_or_its_entry() {
     let patient = r#"{"resourceType":"Patient","id":"p","name":[{"family":"Li"}]}"#;
     let rules = [("Patient.name", "\"drop-row\"")];
-    let (outcome, out, tally) = run(KEEP, &rules, patient).unwrap();
-    assert_eq!((outcome, out.as_str(), tally.dropped), (RecordOutcome::Dropped, "", 1));
+    let (outcome, out, _) = run(KEEP, &rules, patient).unwrap();
+    assert_eq!((outcome, out.as_str()), (RecordOutcome::Dropped, ""));
     let bundle = format!(
         r#"{{"resourceType":"Bundle","entry":[{{"fullUrl":"urn:uuid:p","resource":{patient}}},{{"resource":{{"resourceType":"Basic"}}}}]}}"#
     );
     let bundle = output(&rules, &bundle);
     assert_eq!(bundle["entry"].as_array().unwrap().len(), 1);
     assert!(!bundle.to_string().contains("urn:uuid:p"));
-}
-
-#[test]
-fn figures_are_counted_by_the_rule_of_the_plan() {
-    let record = r#"{"resourceType":"Patient","id":"p","name":[{"family":"Li"},{"family":"Wu"}],"active":true,"gender":"male"}"#;
-    let rules =
-        [("Patient.photo", REDACT), ("Patient.name.family", PSEUDONYM), ("Patient.gender", REDACT)];
-    let (_, _, tally) = run("", &rules, record).unwrap();
-    assert_eq!(
-        (tally.rules.as_slice(), tally.unmatched, tally.written),
-        ([0, 2, 1].as_slice(), 2, 1)
-    );
 }

@@ -5,7 +5,7 @@
 
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_fhir::{FhirExecutor, RecordError, RecordOutcome, Tally};
+use medveil_fhir::{Diagnostics, FhirExecutor, RecordError, RecordOutcome};
 
 pub mod reference;
 pub mod runs;
@@ -33,15 +33,15 @@ pub fn run(
     head: &str,
     rules: &[(&str, &str)],
     input: &str,
-) -> Result<(RecordOutcome, String, Tally), RecordError> {
+) -> Result<(RecordOutcome, String, Diagnostics), RecordError> {
     let executor = executor(head, rules);
     let (study, mut out) = (study(), Vec::new());
     let noise = study.noise("file");
     let mut scratch = executor.scratch();
     let outcome =
         executor.record(input.as_bytes(), &noise.record(0, [0; 32]), &mut scratch, &mut out)?;
-    let tally = executor.tally(&scratch);
-    Ok((outcome, String::from_utf8(out).unwrap(), tally))
+    let diagnostics = executor.diagnostics(&scratch);
+    Ok((outcome, String::from_utf8(out).unwrap(), diagnostics))
 }
 
 pub const KEEP: &str = "unmatched = \"keep\"";
