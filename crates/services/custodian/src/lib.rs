@@ -72,7 +72,7 @@
 //! | [`joint`], `joint_memory` | federated queries; their state |
 //! | `case`, `linkage` | the strength of a release; pseudonyms that the hospitals share |
 //! | `linked_codes` | those pseudonyms, as a run gets them |
-//! | `recovery` | links and releases that are newer than a restored backup |
+//! | `recovery` | links and releases that are newer than a restored backup; private parts |
 //! | `renewal` | posted releases whose consents change, or whose grant ends |
 //! | [`credential_records`] | the diagnoses and results that a hospital signs as credentials |
 //! | [`payroll`] | what each patient gets from a settlement |

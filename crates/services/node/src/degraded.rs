@@ -50,14 +50,14 @@ reasons! {
              statistics and referrals are stopped: see `medveil consent holds`",
             "自 {since} 起的 {count} 次暂停记录或处理决定已丢失，发布、统计和转诊调阅已暂停：\
              请用 `medveil consent holds` 查看";
-        /// Posted releases cannot be rebuilt.
+        /// Posted releases cannot be restored.
         ReleaseLost {
             /// Their number.
             count: usize
         } = "custodian.release_lost",
-            "posted releases cannot be rebuilt ({count}): the log says what is missing. One whose \
-             patients are unknown is destroyed a week after a withdrawal",
-            "{count} 项已登记的发布无法重建：缺失的内容见日志。\
+            "posted releases cannot be restored ({count}): the log says what is missing. One \
+             whose patients are unknown is destroyed a week after a withdrawal",
+            "{count} 项已登记的发布无法恢复：缺失的内容见日志。\
              患者不明的发布将在有人撤回一周后被销毁";
     }
 }

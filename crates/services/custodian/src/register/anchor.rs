@@ -238,8 +238,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     /// The batch that suspends all posted releases; `None` if one has since the last anchor.
     ///
-    /// An incomplete register can neither make a batch nor rebuild the releases since the backup.
-    /// So this one repeats the root and the counts that the ledger has.
+    /// An incomplete register cannot make a batch, so this one repeats the root and the counts that
+    /// the ledger has.
     fn suspension_without_register(&self) -> Result<Option<ConsentRecord>, LedgerError> {
         let (hospital, everything) = (self.ledger.organisation(), Purpose::NoRestriction);
         let coverage: Coverage = read(&self.ledger, &key::coverage(&hospital, everything))?;
