@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use flate2::read::{DeflateDecoder, GzDecoder, ZlibDecoder};
 use roxmltree::Node;
 
-use super::values::{filled, own_text};
+use super::schema::{filled, own_text};
 use crate::error::Budget;
 use crate::{Container, Extracted, MAX_SIZE, decode_markup};
 

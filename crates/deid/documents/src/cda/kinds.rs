@@ -72,6 +72,12 @@ pub(super) fn identifier(node: Node<'_, '_>) -> Kind {
     node.attribute("root").and_then(national_root).unwrap_or_else(by_context)
 }
 
+/// The kind of an identifier's root. Beside an extension, it names the issuer.
+pub(super) fn root(node: Node<'_, '_>) -> Kind {
+    let is_issuer = node.has_attribute("extension") || node.has_attribute("nullFlavor");
+    if is_issuer { Kind::UniqueId } else { identifier(node) }
+}
+
 pub(super) fn entity_name(node: Node<'_, '_>) -> Kind {
     let owner = parent(node);
     let role = parent(owner);
@@ -111,6 +117,11 @@ pub(super) fn code(node: Node<'_, '_>) -> Option<Kind> {
         _ if is_address_part(node) => Some(text(node)),
         _ => attribute(node).map(|(_, kind)| kind),
     }
+}
+
+/// The kind of a `displayName` without a code. Such a finding is whatever somebody typed.
+pub(super) fn uncoded(node: Node<'_, '_>) -> Option<Kind> {
+    code(node).map(|kind| if kind.class() == Class::Sensitive { Kind::FreeText } else { kind })
 }
 
 /// An element's clinical code and its kind, if it is long enough to pass for a record number.
@@ -189,8 +200,14 @@ fn is_address_part(node: Node<'_, '_>) -> bool {
     node.ancestors().take(2).any(|node| name(node) == "addr" || data_type(node) == "AD")
 }
 
-/// The kind of an element's text.
-pub(super) fn text(node: Node<'_, '_>) -> Kind {
+/// The kind of an element's text. The original text of a sex or a race repeats the attribute.
+pub(super) fn own_text(node: Node<'_, '_>) -> Kind {
+    let coded = (name(node) == "originalText").then(|| code(parent(node))).flatten();
+    coded.filter(|kind| kind.class() != Class::Sensitive).unwrap_or_else(|| text(node))
+}
+
+/// The kind of a text by the name of its element, or by the question that it answers.
+fn text(node: Node<'_, '_>) -> Kind {
     let labelled = || label(question(node)?.attribute("displayName")?);
     match (attribute(node), name(node)) {
         // A hospital's postcode names the hospital.

@@ -6,18 +6,26 @@
 //!
 //! | module | subject |
 //! |---|---|
-//! | `kinds` | what an element holds, by its name, its context and its codes |
-//! | `writer` | the walk over the elements |
+//! | `schema` | the elements and attributes of the standards |
+//! | `kinds`, `fields` | what an element holds, by its name, its context and its codes |
+//! | `spelling` | the form of a changed value in each data type |
+//! | `reader` | the walk that lists a document for a check |
+//! | `writer` | the walk that writes it again |
 //! | `values` | identifiers, codes, times, quantities and names |
 //! | `attachments` | the text of embedded documents |
-//! | `narrative` | the text of sections |
+//! | `runs`, `narrative` | the text of sections: its paragraphs and cells; their new words |
 //! | `pruning` | omitted entries |
 //! | `text` | the whole body as plain text |
 
 mod attachments;
+mod fields;
 mod kinds;
 mod narrative;
 mod pruning;
+mod reader;
+mod runs;
+mod schema;
+mod spelling;
 mod text;
 mod values;
 mod writer;
@@ -26,6 +34,8 @@ use medveil_identifiers::kind::{Class, Kind};
 use medveil_notes::{Cleaner, Known, Scope, Tags};
 use roxmltree::Document;
 
+pub use self::reader::{Part, Side, TEXT, Value};
+pub use self::spelling::{Spelling, shows};
 use self::writer::Writer;
 use crate::{DocumentError, Extracted, xml};
 
@@ -45,6 +55,8 @@ pub struct Field<'a> {
     pub is_code: bool,
     /// The names of the parent element and of the element.
     pub place: [&'a str; 2],
+    /// A number that no other value with a kind has. It does not depend on what is removed.
+    pub position: u32,
     /// Whether it describes the patient in `recordTarget`.
     pub is_of_patient: bool,
     /// Its index in [`ATTRIBUTES`], if it is the first value of that attribute.
@@ -96,7 +108,7 @@ impl<'a> Cda<'a> {
     pub fn parse(text: &'a str) -> Result<Cda<'a>, DocumentError> {
         let document = xml::parse(text)?;
         let root = document.root_element();
-        if kinds::name(root) != "ClinicalDocument" || writer::prefix(root) != Some("") {
+        if kinds::name(root) != "ClinicalDocument" || schema::prefix(root) != Some("") {
             return Err(DocumentError::Unsupported("XML other than CDA Release 2"));
         }
         Ok(Cda { document, reads_hidden: false })
@@ -147,6 +159,13 @@ impl<'a> Cda<'a> {
         people.everybody.sort();
         people.everybody.dedup();
         people
+    }
+}
+
+impl Field<'_> {
+    /// Its number for an action's noise. A check finds it without knowing which values were removed.
+    pub fn occurrence(&self) -> u32 {
+        self.attribute.map_or(self.position, |at| at as u32)
     }
 }
 

@@ -5,7 +5,7 @@ use roxmltree::Node;
 
 use super::Cda;
 use super::kinds::{self, name, parent};
-use super::values::filled;
+use super::schema::filled;
 
 impl Cda<'_> {
     /// The document without the entries whose clinical codes are all omitted. Without
@@ -16,7 +16,7 @@ impl Cda<'_> {
             let goes = || match (name(parent(node)), name(node)) {
                 ("section", "text") => !keeps_narrative,
                 (_, "reference") => {
-                    !keeps_narrative && filled(node, "value").is_some_and(|it| it.starts_with('#'))
+                    !keeps_narrative && filled(node, "value").is_some_and(|to| to.starts_with('#'))
                 }
                 (_, "entry" | "entryRelationship") | ("organizer", "component") => {
                     let mut codes = node.descendants().filter_map(code).peekable();

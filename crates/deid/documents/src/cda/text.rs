@@ -4,9 +4,8 @@ use roxmltree::Node;
 
 use super::attachments;
 use super::kinds::{name, parent};
-use super::narrative::{is_deleted, is_indented, runs_together};
-use super::values::content;
-use super::writer::prefix;
+use super::runs::{is_deleted, is_indented, runs_together};
+use super::schema::{content, prefix};
 use crate::Extracted;
 use crate::draft::{Draft, Style};
 use crate::error::Budget;

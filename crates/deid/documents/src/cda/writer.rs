@@ -1,13 +1,14 @@
 //! The walk over the elements of a document.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
-use std::sync::LazyLock;
+use std::collections::{BTreeMap, HashMap};
 
 use medveil_identifiers::kind::Kind;
 use roxmltree::{Node, NodeId};
 
-use super::kinds::{self, XSI, data_type, name, parent};
-use super::{ATTRIBUTES, Field};
+use super::Field;
+use super::fields::Describer;
+use super::kinds::{self, XSI, name, parent};
+use super::schema::{DECLARATION, KEYWORDS, SDTC, V3, is_keyword, prefix, qualified_type};
 use crate::error::Budget;
 use crate::{Extracted, xml};
 
@@ -23,7 +24,7 @@ pub(super) struct Writer<'a> {
     pub(super) reads_hidden: bool,
     /// XML IDs are renumbered, since systems build them from record numbers and dates.
     ids: BTreeMap<String, usize>,
-    seen: [bool; ATTRIBUTES.len()],
+    describer: Describer,
 }
 
 /// An element as it will be written.
@@ -51,12 +52,13 @@ impl<'a> Writer<'a> {
         decide: &'a mut dyn FnMut(&Field<'_>) -> Option<String>,
         reads_hidden: bool,
     ) -> Self {
-        let (out, texts, codes, ids, seen) = Default::default();
-        Writer { decide, out, texts, codes, budget: Budget::new("CDA"), reads_hidden, ids, seen }
+        let (out, texts, codes, ids, describer) = Default::default();
+        let budget = Budget::new("CDA");
+        Writer { decide, out, texts, codes, budget, reads_hidden, ids, describer }
     }
 
     pub(super) fn document(mut self, root: Node<'_, '_>) -> Extracted {
-        self.out.text.push_str("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
+        self.out.text.push_str(DECLARATION);
         self.codes = root.descendants().filter_map(kinds::standard_code).collect();
         self.element(root, false);
         self.out.text.push('\n');
@@ -71,27 +73,8 @@ impl<'a> Writer<'a> {
         value: &str,
         is_code: bool,
     ) -> Option<String> {
-        let value = Some(value.trim()).filter(|value| !value.is_empty())?;
-        let is_of_patient = kinds::is_of_patient(node);
-        let attribute = kinds::attribute(node)
-            .filter(|(_, own)| is_of_patient && kind == Some(*own))
-            .map(|(at, _)| at)
-            .filter(|at| !std::mem::replace(&mut self.seen[*at], true));
-        let place = [name(parent(node)), name(node)];
-        let is_answer = kinds::answers_demographic(node, value);
-        (self.decide)(&Field {
-            value,
-            kind,
-            is_code,
-            place,
-            is_of_patient,
-            attribute,
-            is_answer,
-            is_export_stamp: kinds::is_export_stamp(node),
-            is_of_encounter: place.contains(&"effectiveTime")
-                && node.ancestors().take(3).any(|above| name(above) == "encompassingEncounter"),
-        })
-        .filter(|new| !new.is_empty())
+        let field = self.describer.field(node, kind, value, is_code)?;
+        (self.decide)(&field).filter(|new| !new.is_empty())
     }
 
     pub(super) fn new_id(&mut self, old: &str) -> String {
@@ -147,10 +130,10 @@ impl<'a> Writer<'a> {
         for attribute in node.attributes() {
             let (key, value) = (attribute.name(), attribute.value());
             match (attribute.namespace(), key) {
-                (Some(XSI), "type") if is_keyword(data_type(node)) => {
-                    let space = node.lookup_namespace_uri(value.split_once(':').map(|pair| pair.0));
-                    let prefix = if space == Some(SDTC) { "sdtc:" } else { "" };
-                    element.set("xsi:type", format!("{prefix}{}", data_type(node)));
+                (Some(XSI), "type") => {
+                    if let Some(qualified) = qualified_type(node) {
+                        element.set("xsi:type", qualified);
+                    }
                 }
                 (Some(XSI), "nil") if is_keyword(value) => element.set("xsi:nil", value),
                 (None, "ID" | "IDREF" | "referencedObject" | "headers") => {
@@ -167,37 +150,3 @@ impl<'a> Writer<'a> {
         element
     }
 }
-
-/// The prefix under which an element is written; `None` if no standard defines the element.
-pub(super) fn prefix(node: Node<'_, '_>) -> Option<&'static str> {
-    match node.tag_name().namespace() {
-        _ if !ELEMENTS.contains(name(node)) => None,
-        Some(V3 | "") | None => Some(""),
-        Some(SDTC) => Some("sdtc:"),
-        Some(_) => None,
-    }
-}
-
-fn is_keyword(value: &str) -> bool {
-    value.len() <= 40
-        && value.matches(char::is_numeric).count() <= 4
-        && value.chars().all(|c| c.is_ascii_alphanumeric() || " _-+/.%".contains(c))
-}
-
-const V3: &str = "urn:hl7-org:v3";
-const SDTC: &str = "urn:hl7-org:sdtc";
-
-/// The elements of CDA, of HL7's SDTC extensions and of WS/T 500.
-static ELEMENTS: LazyLock<HashSet<&str>> =
-    LazyLock::new(|| include_str!("elements.txt").split_whitespace().collect());
-
-/// Attributes whose values come from a short list, or describe the layout.
-static KEYWORDS: LazyLock<HashSet<&str>> = LazyLock::new(|| {
-    "align alignment border cellpadding cellspacing classCode colspan contextConductionInd \
-     contextControlCode currency denominator determinerCode distributionType frame inclusive \
-     institutionSpecified inversionInd inverted isNotOrdered language listType mediaType moodCode \
-     negationInd nullFlavor operator partType period probability qty qualifier revised rowspan \
-     rules scope span styleCode typeCode unsorted use valign width"
-        .split(' ')
-        .collect()
-});

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-use medveil_deid_core::account::Amendments;
+use medveil_decisions::Withheld;
 use medveil_deid_core::assess::{Assessment, Assessor, ColumnSpec, Part, Spec, Whose};
 use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::detect::{self, ColumnFinding, TableScanner};
@@ -14,16 +14,18 @@ use medveil_deid_core::flat::Sink;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle;
-use medveil_deid_core::relabel::{Labeller, VisitLabels, is_waiting};
+use medveil_deid_core::relabel::{Labeller, VisitLabels};
+use medveil_deid_core::study::Record;
 use medveil_documents::Container;
 use medveil_documents::cda::{ATTRIBUTES, Cda, People};
 use medveil_fhir::recode::Recoder;
 
+use super::cda_reader::CdaReader;
 use super::cda_rules::{CdaOutcome, CdaRules};
-use super::{cda_labels, documents, text_names, texts};
+use super::text_patients::TextPatients;
+use super::{cda_labels, documents, texts};
 use crate::account::assessor_of_patients;
 use crate::error::DatasetError;
-use crate::identity::documents::DocumentPatients;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, SourceChanges, SourceTask};
 use crate::request::Request;
@@ -37,9 +39,8 @@ pub(super) struct CdaDocuments {
     rules: CdaRules,
     recoder: Option<Recoder>,
     pub(super) labeller: Option<Labeller>,
-    pub(super) amendments: Option<Arc<Amendments>>,
     sink: Option<Sink>,
-    links: DocumentPatients,
+    owners: Arc<TextPatients>,
     patients: Assessor,
     pub(super) content: ContentTally,
     identified: Vec<String>,
@@ -51,24 +52,18 @@ impl CdaDocuments {
     pub(super) fn new(
         request: &Request<'_>,
         sources: &[&Source],
-        job: &Job<'_>,
+        owners: &Arc<TextPatients>,
     ) -> Result<Option<Self>, DatasetError> {
         if !sources.iter().copied().any(is_cda) {
             return Ok(None);
         }
-        let sources = sources.iter().take_while(|_| job.check().is_ok());
-        let links = DocumentPatients::new(sources.filter_map(|source| {
-            let found = source.patient.as_ref().map(|found| found.number.as_str());
-            Some((people(source, job)?.numbers, found))
-        }));
         let (rules, patients) = (CdaRules::new(request)?, assessor_of_patients(spec(), request));
         Ok(Some(Self {
             rules,
             recoder: None,
             labeller: None,
-            amendments: None,
             sink: None,
-            links,
+            owners: Arc::clone(owners),
             patients,
             content: ContentTally::default(),
             identified: Vec::new(),
@@ -81,7 +76,7 @@ impl CdaDocuments {
         task: &SourceTask<'_>,
         job: &Job<'_>,
     ) -> Result<SourceChanges, DatasetError> {
-        let (bytes, outcome) = self.apply(task.request, task.source, task.keys, job)?;
+        let (bytes, record, outcome) = self.apply(task.request, task.source, task.keys, job)?;
         let mut part = Part::new(&spec());
         let released = (!outcome.xml.is_empty()).then_some(|at: usize| {
             let first_age = outcome.first_age.as_ref().filter(|_| ATTRIBUTES[at].1 == Kind::Age);
@@ -91,16 +86,23 @@ impl CdaDocuments {
         self.patients.absorb(part);
         self.count += 1;
         self.content.add(&outcome.content);
-        if let Some(amendments) = &self.amendments {
-            self.amend(amendments, &outcome);
-        }
         self.identified.extend(outcome.identified);
         self.identified.sort();
         self.identified.dedup();
+
+        let reader =
+            CdaReader::new(&self.rules.bound, &self.owners, task.source, job.hints.encoding);
+        let released = match texts::absence(task.request, self.labeller.as_ref(), &outcome.patient)
+        {
+            Some(reason) => Err(reason),
+            None if outcome.xml.is_empty() => Err(Withheld::Rule),
+            None => Ok(outcome.xml.as_bytes()),
+        };
+        let rules = texts::visit(task, reader, (&record, &bytes), released, &outcome.unreadable)?;
         let (warning, advice) = task.source.unanswered_text(outcome.has_hidden).unzip();
         Ok(SourceChanges {
             notes: Vec::from_iter(advice),
-            rules: outcome.counts.into_iter().collect(),
+            rules,
             loss: outcome.loss,
             warnings: documents::omission(outcome.omitted).into_iter().chain(warning).collect(),
             ..texts::write(task, FORMAT, &bytes, outcome.xml.as_bytes(), job)?
@@ -108,71 +110,44 @@ impl CdaDocuments {
     }
 
     pub(super) fn finish(self, mut met: Vec<bool>) -> FormatPatients {
-        self.rules.filters.mark_used(&mut met);
+        self.rules.bound.filters.mark_used(&mut met);
         let assessment = Assessment { identified: self.identified, ..self.patients.finish() };
         FormatPatients { name: "cda patients", path: PATIENT, format: FORMAT, assessment, met }
     }
 
-    /// Shows the values of a document before and after their labels.
-    fn amend(&self, amendments: &Amendments, outcome: &CdaOutcome) {
-        if outcome.xml.is_empty() {
-            for (rule, counts) in &outcome.counts {
-                let values = (0..counts.kept + counts.changed).filter_map(|_| rule.zip(Some(())));
-                amendments.compare(values, []);
-            }
-            return;
-        }
-        for sides in &outcome.labelled {
-            let [before, after] = sides.each_ref().map(|values| {
-                let filled = values.iter().filter(|(_, text)| !text.is_empty());
-                filled.filter_map(|(kind, text)| Some((self.rules.index(*kind)?, text)))
-            });
-            amendments.compare(before, after);
-        }
-    }
-
-    fn apply(
+    /// The bytes of a document, its record, and what the plan makes of it.
+    fn apply<'k>(
         &self,
         request: &Request<'_>,
         source: &Source,
-        keys: &FileKeys,
+        keys: &'k FileKeys,
         job: &Job<'_>,
-    ) -> Result<(Vec<u8>, CdaOutcome), DatasetError> {
+    ) -> Result<(Vec<u8>, Record<'k>, CdaOutcome), DatasetError> {
         let unreadable =
             |error| DatasetError::File { file: source.path.display().to_string(), error };
         let opened = documents::open(source, Container::Cda, job).map_err(unreadable)?;
         let document = Cda::parse(&opened.text).map_err(|error| unreadable(error.into()))?;
         let document = document.reading_hidden(source.reads_hidden_text());
         let (people, leaf) = (document.people(), merkle::leaf(&keys.input_leaves, &opened.bytes));
-        let found = source.patient.as_deref();
-        let by_path = request.plan.notes.map(|n| (n.kind, text_names::patient(n, source)));
-        let given = found.map(|found| &found.number).or(by_path.as_ref().map(|(_, number)| number));
-        let number = given.map(String::as_str).or_else(|| self.links.patient(&people.numbers));
-        // A document without a number counts as a patient of its own.
-        let patient = request.study.patient(number.unwrap_or(&source.name));
+        let patient = self.owners.id(source).unwrap_or(&source.name);
         let record = keys.noise.record(0, leaf);
-        let elsewhere = found.into_iter().flat_map(|found| &found.identifiers);
-        record.tell(|| people.everybody.iter().chain(&by_path).chain(elsewhere).cloned().collect());
+        record.tell(|| [people.everybody.clone(), self.owners.identifiers(source)].concat());
         let outcome = self.rules.apply(&document, &people, patient, &record, self.recoder.as_ref());
         let mut outcome =
             outcome.map_err(|refusal| texts::fault(source, Trouble::Undecided(refusal)))?;
-        if is_waiting(self.labeller.as_ref(), patient)
-            || request.study.refusers().is_dropped(patient)
-        {
+        if texts::absence(request, self.labeller.as_ref(), patient).is_some() {
             outcome.xml.clear();
         }
         if let Some(labeller) = self.labeller.as_ref().filter(|_| !outcome.xml.is_empty()) {
             let labels = VisitLabels { labeller, keys: [patient, outcome.flat.visit()] };
-            let (xml, values) = cda_labels::relabel(&outcome.xml, labels)
+            outcome.xml = cda_labels::relabel(&outcome.xml, labels)
                 .map_err(|error| unreadable(error.into()))?;
-            outcome.xml = xml;
-            outcome.labelled.push(values);
         }
         if let Some(sink) = self.sink.as_ref().filter(|_| !outcome.xml.is_empty()) {
             let cells = Vec::from_iter(outcome.before.iter().zip(&outcome.after).map(Into::into));
             sink(&std::mem::take(&mut outcome.flat).into_rows(patient, &cells));
         }
-        Ok((opened.bytes, outcome))
+        Ok((opened.bytes, record, outcome))
     }
 }
 
@@ -182,7 +157,7 @@ impl RecodableFormat for CdaDocuments {
     }
 
     fn rebind(&mut self, request: &Request<'_>, is_recoded: bool) -> Result<(), DatasetError> {
-        self.rules.rebind(request, is_recoded)
+        self.rules.bound.rebind(request, is_recoded)
     }
 
     fn set_recoder(&mut self, recoder: Option<Recoder>) {

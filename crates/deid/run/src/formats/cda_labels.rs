@@ -5,20 +5,11 @@ use medveil_deid_core::relabel::{Fact, Label, VisitLabels};
 use medveil_documents::DocumentError;
 use medveil_documents::cda::{Cda, Field};
 
-/// Values with their kinds, before and after their labels.
-pub(super) type Labelled = [Vec<(Kind, String)>; 2];
-
-/// Returns the new document, and the values of both.
-pub(super) fn relabel(
-    xml: &str,
-    labels: VisitLabels<'_>,
-) -> Result<(String, Labelled), DocumentError> {
+pub(super) fn relabel(xml: &str, labels: VisitLabels<'_>) -> Result<String, DocumentError> {
     let is_omitted = |kind: Kind, code: &str| {
         Fact::from_kind(kind).is_some_and(|fact| labels.get(fact, code) == Label::Omitted)
     };
-    let (document, [mut before, mut after]) = (Cda::parse(xml)?, Labelled::default());
-    document.visit(&mut |field| before.extend(field.kind.map(|kind| (kind, field.value.into()))));
-    let pruned = document.pruned(&is_omitted, !labels.hides(Fact::Text));
+    let pruned = Cda::parse(xml)?.pruned(&is_omitted, !labels.hides(Fact::Text));
     let (mut is_changed, mut is_bare) = (false, false);
     let written = Cda::parse(&pruned)?.rewrite(&mut |field| {
         let label = match fact(field) {
@@ -28,11 +19,9 @@ pub(super) fn relabel(
         };
         is_bare = matches!(&label, Label::New(text) if text == field.value);
         is_changed |= label != Label::Same;
-        let text = label.text(field.value);
-        after.extend(field.kind.map(|kind| (kind, text.into())));
-        Some(text.to_owned())
+        Some(label.text(field.value).to_owned())
     });
-    Ok((if is_changed { written.text } else { pruned }, [before, after]))
+    Ok(if is_changed { written.text } else { pruned })
 }
 
 /// Whether a field is the `displayName` of the code before it, if there is one.

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use medveil_deid_core::action::{Cell, Change, Effect, Refusal, Secret};
+use medveil_decisions::fields::Duty;
+use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::content::{ContentKind, ContentTally};
 use medveil_deid_core::detect::hidden_identifier;
 use medveil_deid_core::extract::Extract;
-use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::loss::Loss;
-use medveil_deid_core::plan::{Invalid, Unmatched};
+use medveil_deid_core::plan::Invalid;
 use medveil_deid_core::study::Record;
 use medveil_documents::cda::{ATTRIBUTES, Cda, Field, People};
 use medveil_fhir::recode::Recoder;
@@ -20,24 +20,14 @@ use medveil_identifiers::find_spans;
 use medveil_notes::Known;
 
 use super::cda_flat::FlatDocument;
-use super::cda_labels::Labelled;
-use super::kind_filters::KindFilters;
-use super::texts::BoundRule;
+use super::kind_rules::{BoundRule, DocumentRules};
 use crate::error::DatasetError;
 use crate::request::Request;
 
-/// The first rule for each kind.
+/// The rules, with what screens the values that they keep.
 pub(super) struct CdaRules {
-    by_kind: BTreeMap<Kind, BoundRule>,
-    pub(super) filters: KindFilters,
-    /// The rule for places, bound to the one element in which `Washington` is no town.
-    state: Option<BoundRule>,
-    /// Whether ages are recoded with their dates.
-    is_recoded: bool,
-    unmatched: Unmatched,
+    pub(super) bound: DocumentRules,
     invalid: Invalid,
-    relies_on_shift: bool,
-    removes_export_stamps: bool,
     list: Option<Arc<KnownList>>,
     extract: Option<Arc<Extract>>,
 }
@@ -48,8 +38,8 @@ pub(super) struct CdaOutcome {
     pub(super) xml: String,
     pub(super) omitted: usize,
     pub(super) has_hidden: bool,
-    pub(super) counts: BTreeMap<Option<usize>, Counts>,
-    pub(super) labelled: Vec<Labelled>,
+    /// The rule of each value that its action cannot read.
+    pub(super) unreadable: Vec<usize>,
     pub(super) content: ContentTally,
     pub(super) loss: Option<Loss>,
     pub(super) patient: String,
@@ -69,6 +59,7 @@ struct DocumentPass<'a> {
     record: &'a Record<'a>,
     /// The document's identifiers that the plan hides.
     known: Known,
+    /// How often the action for each kind was applied.
     occurrences: BTreeMap<Kind, u32>,
     refusal: Option<Refusal>,
     is_dropped: bool,
@@ -77,43 +68,12 @@ struct DocumentPass<'a> {
 
 impl CdaRules {
     pub(super) fn new(request: &Request<'_>) -> Result<CdaRules, DatasetError> {
-        let mut by_kind = BTreeMap::new();
-        for &kind in Kind::ALL {
-            by_kind.extend(BoundRule::new(request, kind, kind.name())?.map(|rule| (kind, rule)));
-        }
         Ok(CdaRules {
-            by_kind,
-            filters: KindFilters::new(request)?,
-            state: state_rule(request, false)?,
-            is_recoded: false,
-            unmatched: request.plan.head.unmatched,
+            bound: DocumentRules::new(request)?,
             invalid: request.plan.head.invalid,
-            relies_on_shift: request.plan.relies_on_shift(request.study),
-            removes_export_stamps: request.plan.common_shift().is_some(),
             list: request.study.known().cloned(),
             extract: request.study.extract().cloned(),
         })
-    }
-
-    /// Recoding removes all values of the attributes' kinds but the patient's own, so these kinds
-    /// can be bound as a whole.
-    pub(super) fn rebind(
-        &mut self,
-        request: &Request<'_>,
-        is_recoded: bool,
-    ) -> Result<(), DatasetError> {
-        for (name, kind) in ATTRIBUTES {
-            let rule = if is_recoded {
-                BoundRule::unpooled(request, kind, name)?
-            } else {
-                BoundRule::new(request, kind, kind.name())?
-            };
-            self.by_kind.remove(&kind);
-            self.by_kind.extend(rule.map(|rule| (kind, rule)));
-        }
-        self.state = state_rule(request, is_recoded)?;
-        self.is_recoded = is_recoded;
-        Ok(())
     }
 
     pub(super) fn apply(
@@ -134,36 +94,31 @@ impl CdaRules {
             is_dropped: false,
             outcome: CdaOutcome { patient: patient.to_owned(), ..CdaOutcome::default() },
         };
-        if !self.filters.is_empty() {
+        if !self.bound.filters.is_empty() {
             document.visit(&mut |field| {
                 pass.is_dropped |=
-                    field.kind.is_some_and(|kind| self.filters.drops(kind, field.value));
+                    field.kind.is_some_and(|kind| self.bound.filters.drops(kind, field.value));
             });
         }
 
         let mut after = people.attributes.clone();
-        for (value, (name, kind)) in after.iter_mut().zip(ATTRIBUTES).filter(|(v, _)| !v.is_empty())
-        {
-            *value = pass.transform(kind, name, value).unwrap_or_default();
-        }
-        if let Some(recoder) = recoder.filter(|_| !pass.is_dropped) {
-            let cleaned = after.clone();
-            let mut labels = after.to_vec();
-            labels.extend(self.is_recoded.then(|| pass.date(document).unwrap_or_default()));
-            recoder(patient, &mut labels);
-            after.clone_from_slice(&labels[..ATTRIBUTES.len()]);
-            pass.outcome.first_age = labels.get(ATTRIBUTES.len()).cloned();
-            for (at, (_, kind)) in ATTRIBUTES.into_iter().enumerate() {
-                let sides = [&cleaned, &after].map(|side| vec![(kind, side[at].clone())]);
-                pass.outcome.labelled.push(sides);
+        for (at, (name, kind)) in ATTRIBUTES.into_iter().enumerate() {
+            if !after[at].is_empty() {
+                after[at] = pass.transform(kind, name, &after[at], at as u32).unwrap_or_default();
             }
         }
-        let repeats = |kind| recoder.is_some() && ATTRIBUTES.iter().any(|(_, own)| *own == kind);
-        let written = document.rewrite(&mut |field| match (field.attribute, field.kind) {
-            (Some(at), _) => Some(after[at].clone()),
-            (_, Some(kind)) if repeats(kind) => pass.remove(),
-            _ if field.is_answer && recoder.is_some() => pass.remove(),
-            _ => {
+        if let Some(recoder) = recoder.filter(|_| !pass.is_dropped) {
+            // Ages are recoded with their dates.
+            let mut labels = after.to_vec();
+            labels.push(pass.date(document).unwrap_or_default());
+            recoder(patient, &mut labels);
+            after.clone_from_slice(&labels[..ATTRIBUTES.len()]);
+            pass.outcome.first_age = labels.pop();
+        }
+        let written = document.rewrite(&mut |field| match field.attribute {
+            Some(at) => Some(after[at].clone()),
+            None if self.bound.overrules(field) => None,
+            None => {
                 let new = pass.decide(field);
                 pass.outcome.flat.add(field, new.as_deref().unwrap_or_default());
                 if let Some(kind) = field.kind.and_then(content_kind) {
@@ -184,20 +139,14 @@ impl CdaRules {
         pass.refusal.map_or(Ok(outcome), Err)
     }
 
-    /// The place in the plan of the rule for a kind.
-    pub(super) fn index(&self, kind: Kind) -> Option<usize> {
-        self.by_kind.get(&kind).map(|rule| rule.index)
-    }
-
     fn keeps(&self, kind: Kind) -> bool {
-        let rule = self.by_kind.get(&kind);
-        rule.map_or(self.unmatched == Unmatched::Keep, |rule| rule.change == Change::Kept)
+        self.bound.duty(kind) == Duty::Keep
     }
 
     /// Each value gets its own noise, so the losses add up.
     fn loss(&self, occurrences: &BTreeMap<Kind, u32>) -> Option<Loss> {
         let costs = occurrences.iter().filter_map(|(kind, count)| {
-            let cost = self.by_kind.get(kind)?.loss?.exactly().unwrap_or((u64::MAX, u64::MAX));
+            let cost = self.bound.rule(*kind, "")?.loss?.exactly().unwrap_or((u64::MAX, u64::MAX));
             Some((cost.0.saturating_mul((*count).into()), cost.1.saturating_mul((*count).into())))
         });
         costs.reduce(|a, b| (a.0.saturating_add(b.0), a.1.saturating_add(b.1))).map(Loss::of)
@@ -211,12 +160,12 @@ impl DocumentPass<'_> {
         document.visit(&mut |field| {
             if field.kind == Some(Kind::EventDate) && !field.is_export_stamp {
                 dates[usize::from(!field.is_of_encounter)]
-                    .get_or_insert_with(|| field.value.to_owned());
+                    .get_or_insert_with(|| (field.value.to_owned(), field.occurrence()));
             }
         });
-        let (date, mut new) = (dates.into_iter().flatten().next()?, String::new());
-        let rule = self.rules.by_kind.get(&Kind::EventDate)?;
-        match self.run(rule, Kind::EventDate, &date, &mut new).ok()? {
+        let ((date, occurrence), mut new) = (dates.into_iter().flatten().next()?, String::new());
+        let rule = self.rules.bound.rule(Kind::EventDate, "")?;
+        match self.run(rule, Kind::EventDate, &date, occurrence, &mut new).ok()? {
             Effect::Kept => Some(date),
             Effect::Replaced => Some(new),
             Effect::Removed | Effect::DropRecord => None,
@@ -224,18 +173,15 @@ impl DocumentPass<'_> {
     }
 
     fn decide(&mut self, field: &Field<'_>) -> Option<String> {
-        if field.is_export_stamp && self.rules.removes_export_stamps {
-            return self.remove();
-        }
         let class = field.kind.map_or(Class::Other, Kind::class);
         if matches!(class, Class::Sensitive | Class::Other)
             && field.kind.is_none_or(|kind| self.rules.keeps(kind) && kind != Kind::Institution)
             && self.hides_identifier(field)
         {
-            return self.remove();
+            return None;
         }
         let Some(kind) = field.kind else { return Some(field.value.to_owned()) };
-        let new = self.transform(kind, field.place[1], field.value)?;
+        let new = self.transform(kind, field.place[1], field.value, field.occurrence())?;
         let is_issuer = field.is_code && kind == Kind::UniqueId;
         if class == Class::DirectIdentifier
             && field.is_of_patient
@@ -267,31 +213,29 @@ impl DocumentPass<'_> {
         kinds.any(|kind| !rules.keeps(kind)) || self.known.occurs_in(text)
     }
 
-    fn remove(&mut self) -> Option<String> {
-        self.outcome.counts.entry(None).or_default().removed += 1;
+    fn transform(
+        &mut self,
+        kind: Kind,
+        element: &str,
+        value: &str,
+        occurrence: u32,
+    ) -> Option<String> {
+        let rules = self.rules;
+        if rules.keeps(kind) {
+            return Some(value.to_owned());
+        }
+        let (rule, mut new) = (rules.bound.rule(kind, element)?, String::new());
+        match self.run(rule, kind, value, occurrence, &mut new) {
+            Ok(Effect::Kept) => return Some(value.to_owned()),
+            Ok(Effect::Replaced) => return Some(new),
+            Ok(Effect::Removed) => {}
+            Ok(Effect::DropRecord) => self.is_dropped = true,
+            Err(refusal) if rules.invalid == Invalid::Fail || refusal.stops() => {
+                self.refusal.get_or_insert(refusal);
+            }
+            Err(_) => self.outcome.unreadable.push(rule.index),
+        }
         None
-    }
-
-    fn transform(&mut self, kind: Kind, element: &str, value: &str) -> Option<String> {
-        let own = self.rules.state.as_ref().filter(|_| kind == Kind::Geography && element == STATE);
-        let (rule, mut new) = (own.or(self.rules.by_kind.get(&kind)), String::new());
-        let effect = match rule {
-            _ if self.rules.keeps(kind) => Ok(Effect::Kept),
-            Some(rule) => self.run(rule, kind, value, &mut new),
-            None => Ok(Effect::Removed),
-        };
-        let counts = self.outcome.counts.entry(rule.map(|rule| rule.index)).or_default();
-        let (count, new) = match effect {
-            Ok(Effect::Kept) => (&mut counts.kept, Some(value.to_owned())),
-            Ok(Effect::Replaced) => (&mut counts.changed, Some(new)),
-            Ok(Effect::Removed | Effect::DropRecord) => (&mut counts.removed, None),
-            Err(_) => (&mut counts.invalid, None),
-        };
-        *count += 1;
-        self.is_dropped |= effect == Ok(Effect::DropRecord);
-        let stops = |refusal: &Refusal| self.rules.invalid == Invalid::Fail || refusal.stops();
-        self.refusal = self.refusal.or(effect.err().filter(stops));
-        new
     }
 
     fn run(
@@ -299,38 +243,17 @@ impl DocumentPass<'_> {
         rule: &BoundRule,
         kind: Kind,
         value: &str,
+        occurrence: u32,
         out: &mut String,
     ) -> Result<Effect, Refusal> {
-        let mut value = value.to_owned();
-        if matches!(kind, Kind::BirthDate | Kind::EventDate) {
-            match value.bytes().take_while(u8::is_ascii_digit).count() {
-                ..4 => return Err(Refusal::NotADate),
-                // A year or a month cannot be shifted, and would hint at the true date.
-                _ if value.len() < 8
-                    && rule.change == Change::Shifted
-                    && self.rules.relies_on_shift =>
-                {
-                    return Ok(Effect::Removed);
-                }
-                6 => value.insert(4, '-'),
-                _ => {}
-            }
-        }
-        let next = self.occurrences.entry(kind).or_default();
-        let occurrence = std::mem::replace(next, *next + 1);
+        // A cleaner draws no noise, and its explanations count the texts for a reader.
+        let count = self.occurrences.entry(kind).or_default();
+        let occurrence = if rule.duty == Duty::Clean { *count } else { occurrence };
+        *count += 1;
+
         let subject = Some(Secret(&self.outcome.patient));
-        rule.action
-            .apply(&Cell { value: Secret(&value), subject, record: self.record, occurrence }, out)
-    }
-}
-
-const STATE: &str = "state";
-
-fn state_rule(request: &Request<'_>, is_recoded: bool) -> Result<Option<BoundRule>, DatasetError> {
-    if is_recoded {
-        BoundRule::unpooled(request, Kind::Geography, STATE)
-    } else {
-        BoundRule::new(request, Kind::Geography, STATE)
+        let cell = Cell { value: Secret(value), subject, record: self.record, occurrence };
+        self.rules.bound.apply(rule, kind, &cell, out)
     }
 }
 

@@ -40,14 +40,23 @@ pub(super) fn open(
     }
     let mut bytes = Vec::new();
     source.content()?.take(MAX_SIZE as u64 + 1).read_to_end(&mut bytes)?;
-    let fallback = |bytes: &[u8]| note_text(bytes, job.hints.encoding).ok();
-    if container == Container::Cda {
-        let text = decode_markup(&bytes, &fallback)?;
-        return Ok(OpenDocument { bytes, text, omitted: 0, has_hidden: false });
-    }
     let Extracted { text, omitted, has_hidden } =
-        container.extract_as(&bytes, &fallback, source.reads_hidden_text())?;
+        extract(source, container, &bytes, job.hints.encoding)?;
     Ok(OpenDocument { bytes, text, omitted, has_hidden })
+}
+
+/// The text in the bytes of a document; for CDA, its XML.
+pub(super) fn extract(
+    source: &Source,
+    container: Container,
+    bytes: &[u8],
+    encoding: Option<Encoding>,
+) -> Result<Extracted, DocumentError> {
+    let fallback = &|bytes: &[u8]| note_text(bytes, encoding).ok();
+    if container == Container::Cda {
+        return Ok(Extracted { text: decode_markup(bytes, fallback)?, ..Extracted::default() });
+    }
+    container.extract_as(bytes, fallback, source.reads_hidden_text())
 }
 
 /// Whether a source is a document with covered or invisible text, which may be all that it has, or

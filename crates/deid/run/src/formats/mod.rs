@@ -7,7 +7,9 @@
 //! | `recognise` | finds the format of a file, and refuses files that only look like data |
 //! | `csv`, `parquet`, `resources`, `messages`, [`images`], `texts` | the formats, a file each |
 //! | `documents`, `cda`, `cda_rules`, `cda_flat` | notes in containers; CDA, its rules and rows |
-//! | `text_names` | the patients of texts, and the names under which texts are released |
+//! | `kind_rules`, `kind_filters` | the plan's rules for notes and CDA |
+//! | `note_reader`, `cda_reader` | their fields, for the visitor and the checker |
+//! | `text_patients`, `text_names` | the patients of texts, and the names of released texts |
 //! | `pixel_report`, `content_report` | warnings about what images and records have lost |
 //! | `sheets` | workbooks, whose sheets become CSV |
 //! | `statistical` | SAS transport, SPSS and Stata files, whose tables become CSV |
@@ -28,6 +30,7 @@ use crate::records::FormatPatients;
 pub(super) mod cda;
 mod cda_flat;
 mod cda_labels;
+mod cda_reader;
 mod cda_rules;
 mod content_report;
 mod contract;
@@ -35,8 +38,10 @@ mod csv;
 pub(super) mod documents;
 pub mod images;
 mod kind_filters;
+mod kind_rules;
 mod layout;
 pub(super) mod messages;
+mod note_reader;
 mod parquet;
 mod pixel_report;
 pub(super) mod recognise;
@@ -44,6 +49,7 @@ pub(super) mod resources;
 pub(super) mod sheets;
 pub(super) mod statistical;
 pub(super) mod text_names;
+mod text_patients;
 pub(super) mod texts;
 
 pub(crate) use contract::FormatReading;

@@ -7,23 +7,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read as _;
 use std::sync::Arc;
 
-use medveil_deid_core::account::Amendments;
-use medveil_deid_core::action::{
-    Action, Cell, Change, Effect, ParameterError, Secret, Site, Transform,
-};
+use medveil_decisions::Withheld;
+use medveil_decisions::fields::{Duty, FieldReader};
+use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
 use medveil_deid_core::assess::{Assessor, Spec};
-use medveil_deid_core::csv::encoding::{note_text, text_of};
+use medveil_deid_core::csv::encoding::{Encoding, note_text, text_of};
 use medveil_deid_core::detect::{ColumnFinding, TableScanner, Thoroughness, header_kind};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::{Counts, Job, Side};
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::loss::Loss;
 use medveil_deid_core::merkle::Builder;
-use medveil_deid_core::plan::{Invalid, Match, Unmatched};
+use medveil_deid_core::plan::{Invalid, Unmatched};
 use medveil_deid_core::relabel::{Labeller, is_waiting};
-use medveil_deid_core::study::{Prf, Suite};
+use medveil_deid_core::study::{Prf, Record, Suite};
 use medveil_deid_core::{detect, merkle};
-use medveil_documents::{Container, MAX_SIZE};
+use medveil_documents::{Container, DocumentError, MAX_SIZE};
 use medveil_notes::{Cleaner, Scope};
 use medveil_report::Warning;
 use medveil_scratch::Content;
@@ -31,11 +29,14 @@ use medveil_table::Written;
 use medveil_table::csv::are_column_names;
 
 use super::cda::{self, CdaDocuments};
-use super::contract::{Extent, Facts, FileFormat};
+use super::cda_reader::CdaReader;
+use super::contract::{Extent, Facts, FileFormat, FormatReading, Records};
 use super::documents::{self, OpenDocument};
-use super::kind_filters::KindFilters;
+use super::kind_rules::{COLUMN, DocumentRules, NoteRules};
+use super::note_reader::NoteReader;
 use super::recognise::UnknownFile;
-use super::{FormatError, content_report, text_names};
+use super::text_patients::TextPatients;
+use super::{FormatError, content_report};
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
 use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
@@ -47,9 +48,6 @@ const FORMAT: &str = "text";
 
 /// The same of a text that was extracted from a document.
 const EXTRACTED: &str = "text (extracted)";
-
-/// The place of all that a text says, as if it were the column of a table.
-const COLUMN: &str = "text";
 
 /// Plain text.
 #[derive(Debug)]
@@ -98,9 +96,7 @@ impl FileFormat for TextFiles {
         suite: Suite,
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError> {
-        // Tags and escapes may make a release longer than its input.
-        let limit = job.max_record.max(MAX_SIZE).saturating_mul(8).min(usize::MAX / 2);
-        Ok(Some(hash(&read(source.content()?, limit).map_err(TableError::new)?, leaves, suite)))
+        Ok(Some(hash(&read_whole(source, job)?, leaves, suite)))
     }
 
     fn begin(
@@ -110,83 +106,69 @@ impl FileFormat for TextFiles {
     ) -> Result<Option<Box<dyn RecordFormat>>, DatasetError> {
         Ok(Some(Box::new(TextRun::new(request)?)))
     }
+
+    fn reading(
+        &self,
+        request: &Request<'_>,
+        sources: &[&Source],
+        job: &Job<'_>,
+    ) -> Result<Option<Box<dyn FormatReading>>, DatasetError> {
+        let mut notes = NoteRules::new(request)?;
+        notes.follow_dates(request, sources);
+
+        let mut documents = None;
+        if sources.iter().copied().any(cda::is_cda) {
+            let rules = documents.insert(DocumentRules::new(request)?);
+            rules.rebind(request, request.plan.recodes_locally())?;
+        }
+        let patients = TextPatients::new(request, sources, job);
+        Ok(Some(Box::new(TextReading { notes, documents, patients, encoding: job.hints.encoding })))
+    }
+}
+
+/// The plan, bound for checking texts.
+struct TextReading {
+    notes: NoteRules,
+    /// `None` if no source is CDA.
+    documents: Option<DocumentRules>,
+    patients: TextPatients,
+    encoding: Option<Encoding>,
+}
+
+impl FormatReading for TextReading {
+    fn records<'a>(
+        &'a self,
+        file: &'a Source,
+        job: &'a Job<'a>,
+    ) -> Result<Records<'a>, FormatError> {
+        let record = Some(read_whole(file, job)?).filter(|bytes| !bytes.is_empty());
+        Ok(Box::new(record.into_iter().map(Ok)))
+    }
+
+    fn fields<'a>(&'a self, source: &'a Source) -> Box<dyn FieldReader + 'a> {
+        let encoding = source.encoding.or(self.encoding);
+        match self.documents.as_ref().filter(|_| cda::is_cda(source)) {
+            Some(rules) => Box::new(CdaReader::new(rules, &self.patients, source, encoding)),
+            None => Box::new(NoteReader::new(&self.notes, &self.patients, source, encoding)),
+        }
+    }
 }
 
 /// The texts of a run.
 struct TextRun {
-    /// The rule for free text.
-    rule: Option<BoundRule>,
-    /// Its action for the notes of known patients, if their dates are shifted.
-    shifting: Option<Box<dyn Transform>>,
-    filters: KindFilters,
+    rules: NoteRules,
+    patients: Arc<TextPatients>,
     cda: Option<CdaDocuments>,
     labeller: Option<Labeller>,
     /// Whether each rule decided about something.
     met: Vec<bool>,
 }
 
-/// The first rule for a kind, bound to the study.
-pub(super) struct BoundRule {
-    pub(super) index: usize,
-    pub(super) action: Box<dyn Transform>,
-    pub(super) change: Change,
-    pub(super) loss: Option<Loss>,
-}
-
-impl BoundRule {
-    pub(super) fn new(
-        request: &Request<'_>,
-        kind: Kind,
-        label: &str,
-    ) -> Result<Option<Self>, DatasetError> {
-        Self::bind(request, kind, label, text_names::prepare)
-    }
-
-    /// The rule for an attribute of the patient that local recoding covers.
-    pub(super) fn unpooled(
-        request: &Request<'_>,
-        kind: Kind,
-        name: &str,
-    ) -> Result<Option<Self>, DatasetError> {
-        Self::bind(request, kind, name, |action, site| {
-            request.plan.prepare_unpooled(action, name, site)
-        })
-    }
-
-    fn bind(
-        request: &Request<'_>,
-        kind: Kind,
-        label: &str,
-        prepare: impl Fn(&dyn Action, &Site<'_>) -> Result<Box<dyn Transform>, ParameterError>,
-    ) -> Result<Option<Self>, DatasetError> {
-        let rules = &request.plan.rules;
-        let Some(index) = rules.iter().position(|rule| {
-            rule.matcher == Match::Kind(kind) && !request.plan.skips(rule, "", label, Some(kind))
-        }) else {
-            return Ok(None);
-        };
-        let (action, site) =
-            (&rules[index].action, Site { study: request.study, kind: Some(kind), label });
-        let refused = |error| {
-            let trouble = Trouble::Action { action: action.method().name, error };
-            DatasetError::Table { file: label.to_owned(), error: TableError::new(trouble) }
-        };
-        Ok(Some(BoundRule {
-            index,
-            action: prepare(&**action, &site).map_err(refused)?,
-            change: action.method().change,
-            loss: Loss::of_parameters(&action.parameters()),
-        }))
-    }
-}
-
 impl TextRun {
     fn new(request: &Request<'_>) -> Result<TextRun, DatasetError> {
-        let rule = BoundRule::new(request, Kind::FreeText, COLUMN)?;
         Ok(TextRun {
-            rule,
-            shifting: None,
-            filters: KindFilters::new(request)?,
+            rules: NoteRules::new(request)?,
+            patients: Arc::default(),
             cda: None,
             labeller: None,
             met: vec![false; request.plan.rules.len()],
@@ -198,68 +180,72 @@ impl TextRun {
         task: &SourceTask<'_>,
         job: &Job<'_>,
     ) -> Result<SourceChanges, DatasetError> {
-        let (source, plan) = (task.source, task.request.plan);
+        let (source, rule) = (task.source, self.rules.rule.as_ref());
         let OpenDocument { bytes, text, omitted, has_hidden } =
             open(source, job).map_err(|error| error.in_file(source.path.display().to_string()))?;
         if bytes.is_empty() {
             return Err(fault(source, Trouble::Empty));
         }
         let record = task.keys.noise.record(0, merkle::leaf(&task.keys.input_leaves, &bytes));
-        let patient = plan.notes.map(|notes| (notes.kind, text_names::patient(notes, source)));
-        let found = source.patient.as_deref();
-        let identifiers = found.into_iter().flat_map(|found| &found.identifiers);
-        record.tell(|| patient.iter().chain(identifiers).cloned().collect());
-        let number =
-            patient.as_ref().map(|(_, number)| number).or(found.map(|found| &found.number));
-        let (mut cleaned, mut counts) = (String::new(), Counts::default());
-        let id = number.map(|number| task.request.study.patient(number));
-        let effect = match &self.rule {
-            _ if id.is_some_and(|id| is_waiting(self.labeller.as_ref(), id)) => Effect::DropRecord,
-            _ if id.is_some_and(|id| task.request.study.refusers().is_dropped(id)) => {
-                Effect::DropRecord
-            }
-            _ if found.is_some_and(|found| found.is_excluded) => Effect::DropRecord,
-            _ if self.filters.drops(Kind::FreeText, &text) => Effect::DropRecord,
-            _ if patient.iter().any(|(kind, number)| self.filters.drops(*kind, number)) => {
-                Effect::DropRecord
-            }
-            _ if task.removes_notes => Effect::Removed,
-            Some(rule) => {
-                let (value, subject) = (Secret(&text), id.map(Secret));
-                let shifts = found.is_some_and(|found| found.dates.is_some());
-                let action = self.shifting.as_ref().filter(|_| shifts).unwrap_or(&rule.action);
-                let cell = Cell { value, subject, record: &record, occurrence: 0 };
-                match action.apply(&cell, &mut cleaned) {
-                    Ok(effect) => effect,
-                    Err(refusal) if plan.head.invalid == Invalid::Redact && !refusal.stops() => {
-                        counts.invalid += 1;
-                        Effect::Removed
-                    }
-                    Err(refusal) => return Err(fault(source, Trouble::Undecided(refusal))),
+        record.tell(|| self.patients.identifiers(source));
+
+        let (mut new, mut unreadable) = (String::new(), Vec::new());
+        let released = match self.reason_to_withhold(task, &text) {
+            Some(reason) => Err(reason),
+            None => match self.apply(source, &text, &record, &mut new) {
+                Ok(Effect::Kept) if source.container.is_some() => Ok(text.as_bytes()),
+                Ok(Effect::Kept) => Ok(bytes.as_slice()),
+                Ok(Effect::Replaced) if !new.is_empty() => Ok(new.as_bytes()),
+                Ok(_) if self.rules.duty() == Duty::Clean => Err(Withheld::Unusable),
+                Ok(_) => Err(Withheld::Rule),
+                Err(refusal)
+                    if task.request.plan.head.invalid == Invalid::Fail || refusal.stops() =>
+                {
+                    return Err(fault(source, Trouble::Undecided(refusal)));
                 }
-            }
-            None if plan.head.unmatched == Unmatched::Keep => Effect::Kept,
-            None => Effect::Removed,
+                Err(_) => {
+                    unreadable.extend(rule.map(|rule| rule.index));
+                    Err(Withheld::Unusable)
+                }
+            },
         };
-        let released: &[u8] = match effect {
-            Effect::Kept if source.container.is_some() => text.as_bytes(),
-            Effect::Kept => &bytes,
-            Effect::Replaced => cleaned.as_bytes(),
-            Effect::Removed | Effect::DropRecord => &[],
-        };
-        match effect {
-            Effect::Kept => counts.kept += 1,
-            Effect::Replaced => counts.changed += 1,
-            Effect::Removed | Effect::DropRecord => counts.removed += 1 - counts.invalid,
-        }
+
+        let reader = NoteReader::new(&self.rules, &self.patients, source, job.hints.encoding);
+        let reader = reader.with_text(text.clone());
         let (warning, advice) = source.unanswered_text(has_hidden).unzip();
         Ok(SourceChanges {
             notes: Vec::from_iter(advice),
-            rules: vec![(self.rule.as_ref().map(|rule| rule.index), counts)],
-            loss: self.rule.as_ref().and_then(|rule| rule.loss),
+            rules: visit(task, reader, (&record, &bytes), released, &unreadable)?,
+            loss: rule.and_then(|rule| rule.loss),
             warnings: documents::omission(omitted).into_iter().chain(warning).collect(),
-            ..write(task, description(source), &bytes, released, job)?
+            ..write(task, description(source), &bytes, released.unwrap_or_default(), job)?
         })
+    }
+
+    fn reason_to_withhold(&self, task: &SourceTask<'_>, text: &str) -> Option<Withheld> {
+        let patient = self.patients.id(task.source);
+        match patient.and_then(|id| absence(task.request, self.labeller.as_ref(), id)) {
+            Some(reason) => Some(reason),
+            None if self.rules.drops(task.source, text) => Some(Withheld::Rule),
+            None if text.is_empty() => Some(Withheld::Empty),
+            None => task.removes_notes.then_some(Withheld::Omitted),
+        }
+    }
+
+    fn apply(
+        &self,
+        note: &Source,
+        text: &str,
+        record: &Record<'_>,
+        out: &mut String,
+    ) -> Result<Effect, Refusal> {
+        let subject = self.patients.id(note).map(Secret);
+        let cell = Cell { value: Secret(text), subject, record, occurrence: 0 };
+        match self.rules.action(note) {
+            Some(action) => action.apply(&cell, out),
+            None if self.rules.duty() == Duty::Keep => Ok(Effect::Kept),
+            None => Ok(Effect::Removed),
+        }
     }
 }
 
@@ -270,21 +256,10 @@ impl RecordFormat for TextRun {
         sources: &[&Source],
         job: &Job<'_>,
     ) -> Result<(), DatasetError> {
-        self.cda = CdaDocuments::new(request, sources, job)?;
-        let dates = sources.iter().find_map(|source| source.patient.as_ref()?.dates.as_ref());
-        let action = self.rule.as_ref().zip(dates).and_then(|(rule, dates)| {
-            request.plan.rules[rule.index].action.with_shifted_dates(dates)
-        });
-        // The same parameters were accepted for `rule`.
-        let site = Site { study: request.study, kind: Some(Kind::FreeText), label: COLUMN };
-        self.shifting = action.and_then(|action| action.prepare(&site).ok());
+        self.patients = Arc::new(TextPatients::new(request, sources, job));
+        self.cda = CdaDocuments::new(request, sources, &self.patients)?;
+        self.rules.follow_dates(request, sources);
         Ok(())
-    }
-
-    fn set_amendments(&mut self, amendments: Arc<Amendments>) {
-        if let Some(documents) = &mut self.cda {
-            documents.amendments = Some(amendments);
-        }
     }
 
     fn set_labeller(&mut self, labeller: Labeller) {
@@ -319,7 +294,7 @@ impl RecordFormat for TextRun {
     }
 
     fn finish(mut self: Box<Self>) -> FormatPatients {
-        self.filters.mark_used(&mut self.met);
+        self.rules.filters.mark_used(&mut self.met);
         if let Some(documents) = self.cda {
             return documents.finish(self.met);
         }
@@ -332,6 +307,53 @@ impl RecordFormat for TextRun {
             met: self.met,
         }
     }
+}
+
+/// The reason why all records of a patient stay behind, if they do.
+pub(super) fn absence(
+    request: &Request<'_>,
+    labeller: Option<&Labeller>,
+    patient: &str,
+) -> Option<Withheld> {
+    let refusers = request.study.refusers();
+    if refusers.has_withdrawn(patient) {
+        Some(Withheld::Withdrawn)
+    } else if refusers.is_dropped(patient) {
+        Some(Withheld::Followed)
+    } else {
+        is_waiting(labeller, patient).then_some(Withheld::Waiting)
+    }
+}
+
+/// Shows the visitor a file that is one record, and returns the counts of its rules. `unreadable`
+/// has the rule of each value that its action has refused.
+pub(super) fn visit(
+    task: &SourceTask<'_>,
+    reader: impl FieldReader,
+    (record, source): (&Record<'_>, &[u8]),
+    released: Result<&[u8], Withheld>,
+    unreadable: &[usize],
+) -> Result<Vec<(Option<usize>, Counts)>, DatasetError> {
+    let mut account = task.account();
+    let mut visitor = account.visitors()(Box::new(reader));
+    match released {
+        Err(reason) => visitor.withheld(record, source, reason),
+        // The source was read before, so this can only be a release beyond the limits of XML.
+        Ok(released) => visitor.released(record, [source, released], Vec::new()).map_err(|_| {
+            let file = task.source.path.display().to_string();
+            DatasetError::File { file, error: DocumentError::TooLarge.into() }
+        })?,
+    }
+    account.add(visitor.take());
+
+    // The visitor sees that a value is gone, but not why.
+    let mut rules = account.finish().to_list();
+    for (rule, counts) in &mut rules {
+        let refused = unreadable.iter().filter(|index| Some(**index) == *rule).count();
+        counts.invalid = counts.removed.min(refused as u64);
+        counts.removed -= counts.invalid;
+    }
+    Ok(rules)
 }
 
 /// Writes and hashes a file that is one record. The caller adds what the rules did.
@@ -405,6 +427,12 @@ fn open(source: &Source, job: &Job<'_>) -> Result<OpenDocument, FormatError> {
     let bytes = read(source.content()?, job.max_record).map_err(TableError::new)?;
     let text = note_text(&bytes, job.hints.encoding)?;
     Ok(OpenDocument { bytes, text, omitted: 0, has_hidden: false })
+}
+
+/// The bytes of a source or of its release, which tags and escapes may have made longer.
+fn read_whole(file: &Source, job: &Job<'_>) -> Result<Vec<u8>, FormatError> {
+    let limit = job.max_record.max(MAX_SIZE).saturating_mul(8).min(usize::MAX / 2);
+    Ok(read(file.content()?, limit).map_err(TableError::new)?)
 }
 
 fn read(input: Content, limit: usize) -> Result<Vec<u8>, Trouble> {
