@@ -4,10 +4,8 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::sync::Arc;
 
 use medveil_decisions::{FileAccount, Recorder};
-use medveil_deid_core::account::Amendments;
 use medveil_deid_core::assess::Assessment;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::{Counts, Job, Side};
@@ -42,9 +40,6 @@ pub(super) trait RecordFormat {
 
     /// Sets the labels of visits for all later sources.
     fn set_labeller(&mut self, labeller: Labeller);
-
-    /// Sets what compares the values of all later sources before and after their labels.
-    fn set_amendments(&mut self, _: Arc<Amendments>) {}
 
     /// Applies the plan to one source, and adds its patients to those of the run.
     fn release(
@@ -234,13 +229,6 @@ impl RecordFormats {
                 format.set_labeller(labeller);
             }
         }
-    }
-
-    /// Counts what the labels change from now on.
-    pub(super) fn count_amendments(&mut self, plan: &Plan) -> Arc<Amendments> {
-        let amendments = Arc::new(Amendments::new(plan));
-        self.0.values_mut().for_each(|format| format.set_amendments(Arc::clone(&amendments)));
-        amendments
     }
 
     /// Collects the rows of all that is released from now on.

@@ -4,14 +4,11 @@
 //! both rule and label. [`Outcome::of`] alone judges the pair. The summary, the report and the data
 //! dictionary put its counts into words.
 
-mod amendments;
-
 use std::ops::AddAssign;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
-pub use self::amendments::Amendments;
 use crate::assess::SUPPRESSED;
 use crate::cell::is_missing;
 use crate::job::Counts;

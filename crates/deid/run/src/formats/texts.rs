@@ -11,10 +11,10 @@ use medveil_decisions::Withheld;
 use medveil_decisions::fields::{Duty, FieldReader};
 use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
 use medveil_deid_core::assess::{Assessor, Spec};
-use medveil_deid_core::csv::encoding::{Encoding, note_text, text_of};
+use medveil_deid_core::csv::encoding::{note_text, text_of};
 use medveil_deid_core::detect::{ColumnFinding, TableScanner, Thoroughness, header_kind};
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::job::{Counts, Hints, Job, Side};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle::Builder;
 use medveil_deid_core::plan::{Invalid, Unmatched};
@@ -122,7 +122,7 @@ impl FileFormat for TextFiles {
             rules.rebind(request, request.plan.recodes_locally())?;
         }
         let patients = TextPatients::new(request, sources, job);
-        Ok(Some(Box::new(TextReading { notes, documents, patients, encoding: job.hints.encoding })))
+        Ok(Some(Box::new(TextReading { notes, documents, patients, hints: job.hints })))
     }
 }
 
@@ -132,7 +132,7 @@ struct TextReading {
     /// `None` if no source is CDA.
     documents: Option<DocumentRules>,
     patients: TextPatients,
-    encoding: Option<Encoding>,
+    hints: Hints,
 }
 
 impl FormatReading for TextReading {
@@ -146,7 +146,7 @@ impl FormatReading for TextReading {
     }
 
     fn fields<'a>(&'a self, source: &'a Source) -> Box<dyn FieldReader + 'a> {
-        let encoding = source.encoding.or(self.encoding);
+        let encoding = source.hints(self.hints).encoding;
         match self.documents.as_ref().filter(|_| cda::is_cda(source)) {
             Some(rules) => Box::new(CdaReader::new(rules, &self.patients, source, encoding)),
             None => Box::new(NoteReader::new(&self.notes, &self.patients, source, encoding)),

@@ -3,10 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::path::Path;
-use std::sync::Arc;
 
 use medveil_decisions::{Recorded, Recorder};
-use medveil_deid_core::account::Amendments;
 use medveil_deid_core::action::PseudonymSpaces;
 use medveil_deid_core::assess::{Assessment, Measurement, required_class};
 use medveil_deid_core::kind::Kind;
@@ -234,7 +232,6 @@ struct ReleaseWriter<'a> {
     tracking: PatientTracking,
     flattened: FlatRecords,
     account: Account<'a>,
-    amendments: Arc<Amendments>,
     revealing_notes: Option<RevealingNotes>,
     /// The columns of all tables, and the rules that matched them.
     columns: BTreeSet<(String, Option<Kind>)>,
@@ -267,7 +264,6 @@ impl<'a> ReleaseWriter<'a> {
         ReleaseWriter {
             revealing_notes,
             flattened: recoding.bound.formats.flatten(),
-            amendments: recoding.bound.formats.count_amendments(plan),
             account: Account::new(plan, &schema.sources.files),
             recoding,
             recorder,
@@ -374,7 +370,6 @@ impl<'a> ReleaseWriter<'a> {
         self.details.notes.insert(at, (source.name.clone(), take(&mut changes.notes)));
         self.details.image_origins.extend(changes.origins.take().unwrap_or_default());
         self.details.losses.append(&mut changes.losses);
-        self.amendments.settle(&mut changes.rules);
         (changes.report(request.plan, source), changes.receipt(request.plan, source))
     }
 
