@@ -369,7 +369,7 @@ proptest! {
         }
         let mut sum = Diagnostics::default();
         parts.iter().for_each(|diagnostics| sum.add(diagnostics));
-        sum.rules.resize(rules.len(), 0);
+        sum.unreadable.resize(rules.len(), 0);
         prop_assert_eq!(executor.diagnostics(&used), sum);
     }
 }
