@@ -91,12 +91,13 @@ fn files(folder: &Path) -> io::Result<BTreeSet<String>> {
 }
 
 /// The files of a release that its receipt does not list.
-const BESIDE_DATA: [&str; 5] = [
+const BESIDE_DATA: [&str; 6] = [
     "receipt.json",
     "report.json",
     "report.html",
     crate::dictionary::FILE,
     crate::dictionary::BANDS,
+    medveil_decisions::FILE_NAME,
 ];
 
 /// The complete results of fetched jobs, local jobs, genomic studies and outbreak searches.
