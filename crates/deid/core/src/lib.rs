@@ -65,5 +65,5 @@ pub mod study;
 pub mod text_issues;
 pub mod workload;
 
-pub use medveil_anonymity::{metric, model, risk, search, utility};
+pub use medveil_anonymity::{did_you_mean, metric, model, risk, search, utility};
 pub use medveil_identifiers::{cell, code, kind};

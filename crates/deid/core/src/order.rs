@@ -91,6 +91,9 @@ pub struct Outgoing<'a> {
     shuffle: Option<Shuffle<'a>>,
 }
 
+/// Sorts records by their ranks, in bounded memory.
+pub struct RankSort<'a>(Shuffle<'a>);
+
 struct Shuffle<'a> {
     buckets: Vec<Bucket>,
     /// The highest number of bytes of a bucket that wait in memory. The rest is in the store.
@@ -100,6 +103,14 @@ struct Shuffle<'a> {
     /// The first record. Buckets leave out what others repeat of its beginning, which is almost
     /// half of a FHIR resource.
     opening: Vec<[u8; SHARED_UNIT]>,
+}
+
+/// Consecutive records, each with its end and its leaf.
+#[derive(Default)]
+pub struct SortedRecords {
+    pub bytes: Vec<u8>,
+    pub ends: Vec<usize>,
+    pub leaves: Vec<Hash>,
 }
 
 struct Bucket {
@@ -133,26 +144,7 @@ impl<'a> Outgoing<'a> {
     /// most `memory` are held. Without `scratch`, all are held in memory.
     #[must_use]
     pub fn shuffled(self, size: u64, memory: usize, scratch: Option<&'a Scratch<'a>>) -> Self {
-        let room = (memory as u64 / 4)
-            .clamp(1 << 16, if scratch.is_some() { MOST_ROOM } else { u64::MAX });
-        // More buckets mean shorter writes. Each is still sorted within an eighth of the room.
-        let most = size.div_ceil(room / 8).clamp(USUAL_BUCKETS, MOST_BUCKETS);
-        let buckets = size.div_ceil(room.min(BUCKET)).clamp(1, most).next_power_of_two();
-        let (piece, capacity) = if size < room {
-            // Growing a bucket would copy it. Memory that stays unused costs nothing.
-            (usize::MAX, (size + size / 2) / buckets)
-        } else {
-            let share = if memory < Job::DEFAULT_MEMORY { room / 4 } else { room / 2 };
-            let piece = (share / buckets).clamp(1 << 12, LARGEST_PIECE);
-            (piece as usize, piece)
-        };
-        let bucket =
-            || Bucket { waiting: Vec::with_capacity(capacity as usize), stored: Pile::default() };
-        let buckets = std::iter::repeat_with(bucket).take(buckets as usize).collect();
-        Outgoing {
-            shuffle: Some(Shuffle { buckets, piece, scratch, store: None, opening: Vec::new() }),
-            ..self
-        }
+        Outgoing { shuffle: Some(Shuffle::new(size, memory, scratch)), ..self }
     }
 
     /// Whether each record needs a rank.
@@ -206,9 +198,9 @@ impl<'a> Outgoing<'a> {
                 Width { threads, in_flight: threads.saturating_add(1) },
                 || Ok(buckets.next()),
                 |bucket: Bucket| bucket.into_sorted(store.as_ref(), &shuffle.opening, shared_bits),
-                |(records, leaves)| {
-                    self.tree.extend(&leaves);
-                    self.write(&records)
+                |sorted| {
+                    self.tree.extend(&sorted.leaves);
+                    self.write(&sorted.bytes)
                 },
             )?;
         }
@@ -223,7 +215,46 @@ impl<'a> Outgoing<'a> {
     }
 }
 
-impl Shuffle<'_> {
+impl<'a> RankSort<'a> {
+    /// The records have about `size` bytes, of which at most `memory` are held.
+    pub fn new(size: u64, memory: usize, scratch: &'a Scratch<'a>) -> Self {
+        RankSort(Shuffle::new(size, memory, Some(scratch)))
+    }
+
+    /// Ranks must be spread evenly over their range. Each record keeps its `leaf`.
+    pub fn add(&mut self, record: &[u8], leaf: &Hash, rank: u128) -> io::Result<()> {
+        self.0.add(record, leaf, rank)
+    }
+
+    /// The records in the order of their ranks, many at a time.
+    pub fn into_sorted(self) -> impl Iterator<Item = io::Result<SortedRecords>> + Send + use<> {
+        let Shuffle { buckets, store, opening, .. } = self.0;
+        let shared_bits = buckets.len().ilog2();
+        buckets.into_iter().map(move |all| all.into_sorted(store.as_ref(), &opening, shared_bits))
+    }
+}
+
+impl<'a> Shuffle<'a> {
+    fn new(size: u64, memory: usize, scratch: Option<&'a Scratch<'a>>) -> Self {
+        let room = (memory as u64 / 4)
+            .clamp(1 << 16, if scratch.is_some() { MOST_ROOM } else { u64::MAX });
+        // More buckets mean shorter writes. Each is still sorted within an eighth of the room.
+        let most = size.div_ceil(room / 8).clamp(USUAL_BUCKETS, MOST_BUCKETS);
+        let buckets = size.div_ceil(room.min(BUCKET)).clamp(1, most).next_power_of_two();
+        let (piece, capacity) = if size < room {
+            // Growing a bucket would copy it. Memory that stays unused costs nothing.
+            (usize::MAX, (size + size / 2) / buckets)
+        } else {
+            let share = if memory < Job::DEFAULT_MEMORY { room / 4 } else { room / 2 };
+            let piece = (share / buckets).clamp(1 << 12, LARGEST_PIECE);
+            (piece as usize, piece)
+        };
+        let bucket =
+            || Bucket { waiting: Vec::with_capacity(capacity as usize), stored: Pile::default() };
+        let buckets = std::iter::repeat_with(bucket).take(buckets as usize).collect();
+        Shuffle { buckets, piece, scratch, store: None, opening: Vec::new() }
+    }
+
     fn add(&mut self, record: &[u8], leaf: &Hash, rank: u128) -> io::Result<()> {
         let units = record.as_chunks::<SHARED_UNIT>().0;
         if self.opening.is_empty() {
@@ -264,7 +295,7 @@ impl Bucket {
         store: Option<&SpillStore>,
         opening: &[[u8; SHARED_UNIT]],
         shared_bits: u32,
-    ) -> io::Result<(Vec<u8>, Vec<Hash>)> {
+    ) -> io::Result<SortedRecords> {
         let stored = store.map(|store| self.stored.into_pieces(store)).transpose()?;
         let (mut entries, mut size) = (Vec::new(), 0);
         for mut piece in stored.iter().flatten().chain([&self.waiting]).map(Vec::as_slice) {
@@ -277,14 +308,16 @@ impl Bucket {
 
         let (mut records, mut leaves) =
             (Vec::with_capacity(size), Vec::with_capacity(entries.len()));
+        let mut ends = Vec::with_capacity(entries.len());
         for entry in sorted(&entries, shared_bits) {
             leaves.push(entry.leaf());
             if entry.shared_units() > 0 {
                 records.extend_from_slice(opening[..entry.shared_units()].as_flattened());
             }
             records.extend_from_slice(entry.rest());
+            ends.push(records.len());
         }
-        Ok((records, leaves))
+        Ok(SortedRecords { bytes: records, ends, leaves })
     }
 }
 

@@ -14,6 +14,8 @@ pub enum Decision {
     Emptied { place: String, reason: Emptied },
     /// The spans that were replaced in one text.
     Cleaned(CleanedText),
+    /// The same for a cell of a table, in each pass.
+    CleanedCell { place: String, passes: Vec<CleanedText> },
     /// The areas that were covered in every frame of an image.
     Covered(Vec<Rectangle>),
     /// The name of the file that holds the record, if each record has its own.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::input;
 use medveil_errors::{Coded, Language};
-use medveil_run::{Rerun, Run, RunOptions, key_file};
+use medveil_run::{RawData, Run, RunOptions, key_file};
 use medveil_schema::Schema;
 
 use crate::job::job;
@@ -107,14 +107,13 @@ impl Study {
         inputs: impl IntoIterator<Item = impl Into<PathBuf>>,
     ) -> Result<Verdict, Error> {
         let inputs: Vec<PathBuf> = inputs.into_iter().map(Into::into).collect();
-        let rerun = Rerun {
+        let raw = RawData {
             inputs: &inputs,
             key: &key_file::read_to_repeat(&self.key).map_err(Error::invalid)?,
             seed: None,
             folder: self.plan.folder.as_deref(),
-            earlier: &self.earlier,
         };
-        verdict::check(folder.as_ref(), Some(&rerun))
+        verdict::check(folder.as_ref(), Some(&raw))
     }
 
     fn options(&self) -> Result<RunOptions, Error> {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use medveil_errors::Message;
-use medveil_run::Rerun;
+use medveil_run::RawData;
 
 use crate::Error;
 use crate::job::job;
@@ -18,7 +18,7 @@ pub enum Verdict {
     Draft,
     /// The release, its receipt or the raw data differ, in these ways.
     Differs(Vec<Message>),
-    /// Nothing is wrong, but only the engine that made the release can repeat it.
+    /// Nothing is wrong, but some values cannot be proved, since the release has no decisions.
     Unproven {
         /// The name of that engine, such as `medveil 0.4.0`.
         engine: String,
@@ -34,9 +34,10 @@ pub fn verify(folder: impl AsRef<Path>) -> Result<Verdict, Error> {
     check(folder.as_ref(), None)
 }
 
-pub(crate) fn check(folder: &Path, rerun: Option<&Rerun<'_>>) -> Result<Verdict, Error> {
+pub(crate) fn check(folder: &Path, raw: Option<&RawData<'_>>) -> Result<Verdict, Error> {
     let found =
-        medveil_run::verify(&folder.join("receipt.json"), rerun, &job()).map_err(Error::of_run)?;
+        medveil_run::verify(&folder.join("receipt.json"), raw, &job()).map_err(Error::of_run)?;
+    let repeated_by = found.repeated_by().map(str::to_owned);
     let mut differences = Vec::new();
     for check in found.checks {
         let title = check.title();
@@ -44,7 +45,7 @@ pub(crate) fn check(folder: &Path, rerun: Option<&Rerun<'_>>) -> Result<Verdict,
             medveil_errors::message!(difference, "{title}: {difference}", "{title}：{difference}")
         }));
     }
-    Ok(match found.repeated_by {
+    Ok(match repeated_by {
         _ if !differences.is_empty() => Verdict::Differs(differences),
         Some(engine) => Verdict::Unproven { engine },
         None if found.draft => Verdict::Draft,

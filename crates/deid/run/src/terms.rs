@@ -20,6 +20,12 @@ pub fn file_keys(study: &Study, name: &str, output_leaf_key: &Hash) -> FileKeys 
     }
 }
 
+/// The function that masks the checkpoints of a file's input in the receipt of one release.
+pub(crate) fn checkpoint_mask(study: &Study, output_leaf_key: &Hash, name: &str) -> Prf {
+    let release: String = output_leaf_key.iter().map(|byte| format!("{byte:02x}")).collect();
+    study.prf(&["input-checkpoints", &release, name])
+}
+
 /// The keys of a file, and the way in which it is read.
 pub(super) struct FileTerms<'a> {
     pub(super) keys: FileKeys,

@@ -1,8 +1,7 @@
 //! Runs the pipeline without the files whose [loss](crate::losses) a person has accepted.
 //!
 //! A fault may show in the last record of a file, after its patients were counted. The run then
-//! starts again without the file. So a release is always that of the readable files alone, and
-//! repeating it gives the same result.
+//! starts again without the file. So a release is always that of the readable files alone.
 
 use std::path::Path;
 
@@ -35,7 +34,7 @@ pub(super) fn release_readable(
 ) -> Result<RunOutcome, DatasetError> {
     // A registered version was examined when the node took it from its source.
     if !request.settled.is_empty() {
-        return repeat_readable(request, sources, folder, job);
+        return release_registered(request, sources, folder, job);
     }
 
     // The study's record stands in for a dictionary that is not given.
@@ -51,8 +50,8 @@ pub(super) fn release_readable(
     Ok(outcome)
 }
 
-/// Repeats a run whose losses were decided when it was made.
-pub(super) fn repeat_readable(
+/// Runs the plan on files whose losses are decided.
+fn release_registered(
     request: &Request<'_>,
     mut sources: Sources,
     folder: &Path,

@@ -8,11 +8,11 @@ use medveil_deid_core::assess::{
 };
 use medveil_deid_core::cell::{identity, text};
 use medveil_deid_core::error::TableError;
+use medveil_treatment::names;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, TextRows};
 use crate::execute::is_empty;
-use crate::names;
 use crate::transformed::TransformedBlock;
 
 /// Feeds the assessment with every record before and after its release. `people` are the patients
@@ -37,7 +37,7 @@ pub(super) fn assess(
     }
     let label = |r: usize, c: usize| done.first_age(r, c).unwrap_or(compared[c].cell(r)[1]);
     let after = classes(n, quasi_identifiers().map(|c| (0..n).map(move |r| label(r, *c))));
-    let excluded = binding.excluded_rows(rows);
+    let excluded = binding.excluded_rows(&rows.columns);
     for r in (0..n).filter(|r| !excluded[*r]) {
         if done.empty[r] {
             part.empty_row();

@@ -1,41 +1,25 @@
-//! Binds each column of a table to the plan's decision about it.
+//! Adds to a table's treatment what the search and the measure of risk must know of its columns.
 
-use std::borrow::Cow;
-use std::sync::Arc;
+use std::ops::{Deref, DerefMut};
 
-use medveil_deid_core::action::{
-    Cell, Change, Effect, GENERALIZE, Method, RowFilter, Secret, Site,
-};
+use medveil_deid_core::action::{Cell, Change, Effect, GENERALIZE, Secret};
 use medveil_deid_core::assess::{ColumnSpec, Knowledge, Spec, Whose};
-use medveil_deid_core::cell::same_header;
-use medveil_deid_core::code::calendar::Order;
-use medveil_deid_core::detect::ColumnFinding;
-use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::identity::{Identifier, NumberColumn, PatientIndex};
+use medveil_deid_core::error::TableError;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::persons::SubjectColumn;
-use medveil_deid_core::plan::{Knows, Plan, Unmatched};
-use medveil_deid_core::refusers::Refusers;
+use medveil_deid_core::plan::{Knows, Plan};
 use medveil_deid_core::study::Study;
 use medveil_schema::meaning::RowUnit;
-use medveil_schema::{ColumnRoles, KnownAs, Role};
+use medveil_schema::{ColumnRoles, KnownAs};
+use medveil_treatment::labels::{describes_visit, is_public_content};
+use medveil_treatment::{BoundColumn, Fate, TableModel, TableTreatment, names};
 
-use crate::block::ColumnBlock;
-use crate::fate::{BoundColumn, Fate};
-use crate::modelled::{CellScreen, TableModel};
-use crate::names;
-use crate::names::plan_spelling;
+use crate::screen::CellScreen;
 use crate::watch::WatchedContent;
 
 /// The plan's decisions for all columns of a table.
 pub(crate) struct Binding {
-    /// One entry for each column, in order.
-    pub columns: Vec<BoundColumn>,
-    /// The column that names the patient.
-    pub subject: Option<usize>,
-    /// The column by which patients are counted. It differs from `subject` only if the user names
-    /// it and the table doesn't show it.
-    pub patient: Option<usize>,
+    pub(super) treatment: TableTreatment,
     /// The columns that an attacker may know.
     pub quasi_identifiers: Vec<usize>,
     /// The columns that an attacker wants to learn.
@@ -54,120 +38,38 @@ pub(crate) struct Binding {
     pub(super) noisy: Vec<usize>,
     /// The recoded columns whose labels have the type of their values.
     pub(super) typed: Vec<usize>,
-    /// The order of day and month in each column.
-    pub(super) date_orders: Vec<Order>,
     /// For each column, the content that must not be released if the column is watched.
     pub(super) watched: Vec<WatchedContent>,
-    /// The table's part of the schema. A dataset that was registered without one has none.
-    pub(super) model: Option<TableModel>,
     /// With a model, it checks kept columns in place of `watched`.
     pub(super) screen: Option<CellScreen>,
-    pub(super) refusers: Refusers,
-    pub(super) filters: Vec<ColumnFilter>,
-    /// The run's patient index, with the kind of the numbers that this table has for its patients.
-    index: Option<(Arc<PatientIndex>, Option<Kind>)>,
 }
 
-/// A rule that selects rows, with the column that it reads.
-pub(super) struct ColumnFilter {
-    pub(super) rule: usize,
-    column: usize,
-    test: RowFilter,
+impl Deref for Binding {
+    type Target = TableTreatment;
+
+    #[inline]
+    fn deref(&self) -> &TableTreatment {
+        &self.treatment
+    }
 }
 
-/// Kinds of columns that name the patient, the best first.
-pub const SUBJECT_KINDS: [Kind; 4] =
-    [Kind::PatientId, Kind::MedicalRecordNumber, Kind::CnResidentId, Kind::InpatientNumber];
-
-/// The name of the column that names the patient, judged by the findings.
-pub fn subject_of(findings: &[ColumnFinding]) -> Option<&str> {
-    find_subject(findings).map(|column| findings[column].name.as_str())
-}
-
-/// The index of the column that names the patient, judged by the findings.
-pub(super) fn find_subject(findings: &[ColumnFinding]) -> Option<usize> {
-    let by_kind = |kind: &Kind| findings.iter().position(|finding| finding.kind == Some(*kind));
-    SUBJECT_KINDS.iter().find_map(by_kind)
+impl DerefMut for Binding {
+    fn deref_mut(&mut self) -> &mut TableTreatment {
+        &mut self.treatment
+    }
 }
 
 impl Binding {
-    /// Applies `plan` to columns in which detection found `findings`.
-    pub(super) fn for_file(
+    /// Finds the parts that the columns of a table play for its risk.
+    pub(super) fn new(
         plan: &Plan,
         study: &Study,
         file: &str,
-        mut findings: Vec<ColumnFinding>,
+        treatment: TableTreatment,
     ) -> Result<Binding, TableError> {
-        let model = TableModel::find(plan, study, file, &mut findings)?;
-        for finding in &mut findings {
-            if let Some(name) = plan_spelling(plan, &finding.name) {
-                finding.name = name;
-            }
-        }
-        let names: Vec<String> = findings.iter().map(|finding| finding.name.clone()).collect();
+        let TableTreatment { columns, model, .. } = &treatment;
+        let names = Vec::from_iter(columns.iter().map(|column| column.finding.name.clone()));
         let find = |name: &String| names::find(&names, name);
-        let subject = match (&model, &plan.head.subject) {
-            (Some(model), _) => model.link,
-            (None, Some(name)) => Some(find(name)?),
-            (None, None) => find_subject(&findings),
-        };
-
-        let filters = filters(plan, study, file, &findings)?;
-        let mut columns = Vec::with_capacity(findings.len());
-        let withheld = study.extract().and_then(|extract| extract.withheld().get(file));
-        for (i, finding) in findings.into_iter().enumerate() {
-            if withheld.into_iter().flatten().any(|name| same_header(name, &finding.name)) {
-                columns.push(BoundColumn { finding, rule: None, fate: Fate::Drop, level: 0 });
-                continue;
-            }
-            if model.as_ref().is_some_and(|model| model.table.columns[i].remove) {
-                let fate = TableModel::emptied(&Site { study, kind: None, label: &finding.name });
-                columns.push(BoundColumn { finding, rule: None, fate, level: 0 });
-                continue;
-            }
-            let rule = match &model {
-                Some(model) => model.rule(plan, i),
-                None => plan.rule_in_table(file, &finding.name, finding.kind),
-            };
-            let fate = match rule {
-                None => match plan.head.unmatched {
-                    Unmatched::Keep => Fate::Keep,
-                    Unmatched::Drop => Fate::Drop,
-                },
-                Some(rule) => {
-                    let action = plan.rules[rule].action.as_ref();
-                    let Method { name, change, .. } = *action.method();
-                    // The label selects the noise, which must not change with the header. A study
-                    // that began with headers keeps them, or its two noises could be averaged.
-                    let by_place = change == Change::Noised && !study.precedent().noise_by_header;
-                    let place = by_place.then(|| format!("column {i}"));
-                    let label = place.as_ref().unwrap_or(&finding.name);
-                    let site = Site { study, kind: finding.kind, label };
-                    let at = |trouble| TableError::at_column(i + 1, &finding.name, trouble);
-                    let is_kept = change == Change::Kept && action.replaced_by_calendar().is_none();
-                    if is_kept || plan.rules[rule].infers() {
-                        Fate::Keep
-                    } else if change == Change::Shifted && subject.is_none() && model.is_none() {
-                        return Err(at(Trouble::NoSubject { action: name }));
-                    } else {
-                        let fate = match &model {
-                            Some(model) => model.fate(i, action, &site),
-                            None if change.is_token() => {
-                                let column = NumberColumn::in_table(site.kind, subject == Some(i));
-                                Fate::for_patients(action, &site, column)
-                            }
-                            None => Fate::new(action, &site),
-                        };
-                        fate.map_err(|error| at(Trouble::Action { action: name, error }))?
-                    }
-                }
-            };
-            columns.push(BoundColumn { finding, rule, fate, level: 0 });
-        }
-        if !columns.iter().any(BoundColumn::released) {
-            return Err(TableError::new(Trouble::NothingReleased));
-        }
-
         let privacy = plan.privacy.as_ref();
         // Local recoding sees all tables, and checks that one of them has each name.
         let is_local = plan.recodes_locally();
@@ -217,23 +119,10 @@ impl Binding {
             columns[*c].rule.is_some_and(|rule| plan.rules[rule].action.epsilon().is_some())
         };
         let noisy = (0..columns.len()).filter(has_noise).collect();
-        let kind = match &model {
-            Some(model) => model
-                .patient_key()
-                .filter(|key| !key.integer || plan.looks_up())
-                .map(|key| key.kind),
-            None => subject.map(|subject| columns[subject].finding.kind),
-        };
         let mut binding = Binding {
-            index: study.patients().cloned().zip(kind),
-            refusers: study.refusers().clone(),
-            filters,
-            watched: WatchedContent::in_columns(plan, &columns),
-            screen: model.as_ref().map(|_| CellScreen::new(plan, study, &columns)),
-            model,
-            columns,
-            subject,
-            patient: subject,
+            watched: WatchedContent::in_columns(plan, columns),
+            screen: model.as_ref().map(|model| CellScreen::new(plan, study, model, columns)),
+            treatment,
             known_columns: quasi_identifiers.clone(),
             quasi_identifiers,
             sensitive,
@@ -243,9 +132,7 @@ impl Binding {
             oldest,
             noisy,
             typed: Vec::new(),
-            date_orders: Vec::new(),
         };
-        binding.bind_date_parts(study);
         binding.find_visits();
         binding.find_roles();
         if !is_reference && privacy.is_none_or(|privacy| privacy.quasi_identifiers.is_empty()) {
@@ -270,7 +157,7 @@ impl Binding {
     /// Lets the places and occupations that count towards k pass as categories.
     fn bind_categories(&mut self, plan: &Plan, file: &str) {
         for at in &self.known_columns {
-            let BoundColumn { finding, fate, .. } = &mut self.columns[*at];
+            let BoundColumn { finding, fate, .. } = &mut self.treatment.columns[*at];
             if let Fate::Apply { action, transform, .. } = fate
                 && *action == GENERALIZE.name
                 && let Some(category) = plan.recoded_category(file, &finding.name, finding.kind)
@@ -287,8 +174,8 @@ impl Binding {
     }
 
     fn find_visits(&mut self) {
-        let model = self.model.as_ref();
-        let main = model.and_then(TableModel::main_visit).or_else(|| visit(self));
+        let model = self.treatment.model.as_ref();
+        let main = model.and_then(TableModel::main_visit).or_else(|| self.visit_number());
         self.visit = main.or_else(|| model?.episode());
         self.lists_visits = match (model, self.visit) {
             (Some(model), Some(at)) => model.table.columns[at].primary || model.is_only_table(),
@@ -356,45 +243,6 @@ impl Binding {
         self.quasi_identifiers.clone_from(&self.known_columns);
     }
 
-    /// The rows of a block that `drop-row` rules leave out. A row may be listed twice.
-    pub(super) fn unselected_rows(&self, rows: &ColumnBlock) -> Vec<usize> {
-        let mut unselected = rows.unselected.clone();
-        for filter in &self.filters {
-            let Some(column) = rows.columns.get(filter.column) else { continue };
-            unselected.extend(column.rows_where(&mut |cell| filter.test.drops(cell)));
-        }
-        unselected
-    }
-
-    /// The `drop-row` rules that have left out a row so far.
-    pub(super) fn selecting_rules(&self) -> Vec<usize> {
-        let used = self.filters.iter().filter(|filter| filter.test.has_dropped());
-        used.map(|filter| filter.rule).collect()
-    }
-
-    /// Whether the values of a column may drop records.
-    pub(super) fn drops_records(&self, plan: &Plan, column: usize) -> bool {
-        self.filters.iter().any(|filter| filter.column == column)
-            || self.columns[column].rule.is_some_and(|rule| plan.rules[rule].action.drops_records())
-    }
-
-    /// The patient that a cell of the patients' column stands for. That column may hold visits.
-    pub(super) fn patient_of<'a>(&'a self, cell: &'a str) -> Cow<'a, str> {
-        let number = self.number_of(cell);
-        self.canonical(&number).map_or(number, Cow::Borrowed)
-    }
-
-    /// The number that the tables have for that patient.
-    pub(super) fn number_of<'a>(&'a self, cell: &'a str) -> Cow<'a, str> {
-        self.model.as_ref().map_or(Cow::Borrowed(cell), |model| model.patient(cell))
-    }
-
-    /// The canonical id of such a number, if the run's patient index has one.
-    pub(super) fn canonical(&self, number: &str) -> Option<&str> {
-        let (index, kind) = self.index.as_ref()?;
-        index.patient(&Identifier::in_table(number, *kind))
-    }
-
     /// The specification of the columns for the assessment. `utility_stride` says that every so
     /// many rows feed the utility figures.
     pub fn spec(&self, utility_stride: u64) -> Spec {
@@ -424,30 +272,6 @@ impl Binding {
 /// sampled.
 pub(super) const MAX_CLASSES: usize = 1 << 19;
 
-/// Binds the rules that select rows. They read a column whatever becomes of it.
-fn filters(
-    plan: &Plan,
-    study: &Study,
-    file: &str,
-    findings: &[ColumnFinding],
-) -> Result<Vec<ColumnFilter>, TableError> {
-    let mut filters = Vec::new();
-    for (at, ColumnFinding { name, kind, .. }) in findings.iter().enumerate() {
-        for (index, rule) in plan.filters() {
-            if !rule.matcher.matches_in_table(file, name, *kind) {
-                continue;
-            }
-            let site = Site { study, kind: *kind, label: name };
-            let test = RowFilter::new(&*rule.action, &site).map_err(|error| {
-                let trouble = Trouble::Action { action: rule.action.method().name, error };
-                TableError::at_column(at + 1, name, trouble)
-            })?;
-            filters.push(ColumnFilter { rule: index, column: at, test });
-        }
-    }
-    Ok(filters)
-}
-
 /// The name of the class of the oldest, if the column's action puts them into one.
 fn oldest(plan: &Plan, column: &BoundColumn, study: &Study) -> Option<String> {
     /// An age that nobody exceeds.
@@ -461,31 +285,4 @@ fn oldest(plan: &Plan, column: &BoundColumn, study: &Study) -> Option<String> {
     let record = noise.record(0, [0; 32]);
     let cell = Cell { value: Secret(OLDEST), subject: None, record: &record, occurrence: 0 };
     (transform.apply(&cell, &mut class) == Ok(Effect::Replaced)).then_some(class)
-}
-
-/// The column with the number of the visit.
-pub(super) fn visit(binding: &Binding) -> Option<usize> {
-    let of = |wanted: Kind| {
-        let column = binding.columns.iter().position(|column| column.finding.kind == Some(wanted));
-        let is_indirect = binding.model.as_ref().is_some_and(|model| model.table.through.is_some());
-        column.filter(|column| is_indirect || binding.patient != Some(*column))
-    };
-    of(Kind::VisitNumber).or_else(|| of(Kind::InpatientNumber))
-}
-
-/// Whether a column tells what a visitor sees of a visit, such as its type or ward. Dates, the
-/// length of the stay and the number of diagnoses are recoded in ways of their own.
-pub(super) fn describes_visit(roles: &ColumnRoles, kind: Option<Kind>) -> bool {
-    roles.known_as == KnownAs::Visit
-        && !matches!(kind, Some(Kind::EventDate | Kind::FreeText))
-        && !roles.has(Role::StayLength)
-        && !roles.has(Role::DiagnosisCount)
-}
-
-/// Whether local recoding must treat a released column as known, if every column is.
-pub(super) fn is_public_content(kind: Option<Kind>, change: Change) -> bool {
-    let class = kind.map(Kind::class);
-    !matches!(class, Some(Class::DirectIdentifier | Class::FreeText))
-        && !change.is_token()
-        && change != Change::Removed
 }

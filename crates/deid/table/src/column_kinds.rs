@@ -1,11 +1,12 @@
 //! Decides where a binding gets the kinds of its columns: from the dictionary, or by detection.
 
-use medveil_deid_core::detect::{ColumnFinding, Statistics};
+use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::TableError;
-use medveil_schema::{Column, Table};
+use medveil_schema::Table;
+use medveil_treatment::{BoundColumn, Fate};
+use medveil_treatment::{KnownDays, TableTreatment, stated};
 
 use crate::bind::Binding;
-use crate::fate::{BoundColumn, Fate};
 use crate::shared_facts::Terms;
 use crate::watch::is_watched;
 
@@ -32,6 +33,21 @@ pub(crate) fn bind(head: &impl TableHead, terms: &Terms<'_>) -> Result<Binding, 
     Ok(binding)
 }
 
+/// What the plan requires of each column. Only a table without a dictionary needs detection.
+pub(crate) fn treat(
+    head: &impl TableHead,
+    terms: &Terms<'_>,
+) -> Result<TableTreatment, TableError> {
+    let file = terms.keys.noise.file();
+    let findings = match terms.study.extract().and_then(|extract| extract.schema().table(file)) {
+        Some(_) => head.headers()?.iter().map(|name| stated(name, None)).collect(),
+        None => findings(head, terms)?,
+    };
+    let mut treatment = terms.treat(findings, KnownDays::Shifted)?;
+    terms.name_patient(&mut treatment);
+    Ok(treatment)
+}
+
 /// What each column of the file holds.
 pub(crate) fn findings(
     head: &impl TableHead,
@@ -45,20 +61,6 @@ pub(crate) fn findings(
     let mut findings = head.detect_first()?;
     terms.keys.use_known_kinds(&mut findings);
     Ok(findings)
-}
-
-/// The finding that an entry of the dictionary stands for. No value was examined for it.
-pub(crate) fn stated(name: &str, entry: Option<&Column>) -> ColumnFinding {
-    let kind = entry.filter(|entry| entry.is_confirmed()).and_then(|entry| entry.kind);
-    ColumnFinding {
-        name: name.to_owned(),
-        kind,
-        confidence: kind.map_or(0, |_| 100),
-        evidence: Vec::new(),
-        alternatives: Vec::new(),
-        statistics: Statistics::default(),
-        also_contains: Vec::new(),
-    }
 }
 
 /// The table's entry, if nothing in it is left to a guess.

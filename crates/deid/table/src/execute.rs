@@ -3,18 +3,19 @@
 use std::borrow::Cow;
 
 use medveil_columns::EncodedColumn;
+use medveil_decisions::Emptied;
 use medveil_deid_core::action::Reads;
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Invalid;
 use medveil_deid_core::study::LazyRecords;
+use medveil_treatment::{BoundColumn, Fate};
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue, TextRows};
-use crate::fate::{BoundColumn, Fate};
+use crate::implied_ages::telling_ages;
 use crate::kernel::{ActionInput, BlockPatients};
-use crate::transformed::TransformedBlock;
+use crate::transformed::{CellDecision, TransformedBlock};
 use crate::watch::{is_watched, rows_with_identifiers};
 
 /// Whether a record has no value. Spreadsheets write only delimiters for rows that were cleared. In
@@ -72,16 +73,18 @@ pub(super) fn transform(
     all_skipped.resize(rows.rows(), false);
     let mut done = TransformedBlock {
         columns: std::iter::repeat_with(|| None).take(width).collect(),
-        dropped: binding.excluded_rows(rows),
+        dropped: binding.excluded_rows(&rows.columns),
         empty: empty_rows(rows, width, &all_skipped),
         skipped: all_skipped,
-        counts: vec![Counts { kept: rows.rows() as u64, ..Counts::default() }; width],
+        invalid: vec![0; width],
+        decisions: Vec::new(),
         refused: vec![None; width],
         followed: 0,
         first_ages: Vec::new(),
     };
     // Rows are selected by the source's values, before any action and in every pass.
-    let unselected = binding.unselected_rows(rows).into_iter();
+    let unselected = binding.unselected_rows(&rows.columns).into_iter();
+    let unselected = unselected.chain(rows.unselected.iter().copied());
     unselected.filter(|row| !is_skipped(*row)).for_each(|row| done.dropped[row] = true);
 
     // Each distinct patient is looked up once: first by the tables' joins, then in all formats.
@@ -111,7 +114,8 @@ pub(super) fn transform(
             let model = binding.model.as_ref();
             let input = ActionInput {
                 column: &rows.columns[at],
-                substitutes: model.and_then(|model| model.inputs(at, column.change(), rows)),
+                substitutes: model
+                    .and_then(|model| model.inputs(at, column.change(), &rows.columns)),
                 patients: subjects.as_ref().filter(|_| reads_context),
                 records,
                 skipped,
@@ -135,19 +139,21 @@ pub(super) fn transform(
             failures.push(TableError::at_cell(record_number(row), at + 1, name, trouble));
             continue;
         }
-        let models = binding.model.iter();
-        let telling_ages: Vec<_> = models
-            .flat_map(|model| model.telling_ages(at, rows, &patients, records))
-            .filter(|row| {
-                !is_skipped(*row) && !matches!(result.column.get(*row), NewValue::Removed)
-            })
-            .map(|row| (row, None))
-            .collect();
+        let mut telling = match &binding.model {
+            Some(model) => telling_ages(model, at, rows, &patients, records),
+            None => Vec::new(),
+        };
+        telling.retain(|row| {
+            !is_skipped(*row) && !matches!(result.column.get(*row), NewValue::Removed)
+        });
         result.dropped.into_iter().for_each(|row| done.dropped[row] = true);
         done.refused[at] = result.refused.map(|(refusal, row)| (refusal, record_number(row)));
-        done.counts[at] = result.counts;
+        done.invalid[at] = result.invalid;
         done.columns[at] = Some(result.column);
-        done.amend(at, &telling_ages);
+        let cleaned = result.cleaned.into_iter();
+        done.decisions
+            .extend(cleaned.map(|(row, passes)| (row, at, CellDecision::Cleaned(passes))));
+        done.empty_cells(at, telling, Emptied::Action);
     }
     failures.into_iter().min_by_key(|error| error.place.row).map_or(Ok(done), Err)
 }
@@ -161,25 +167,17 @@ fn keep_or_drop(
     records: &LazyRecords<'_>,
     done: &mut TransformedBlock,
 ) {
-    let (column, counts) = (&binding.columns[at], &mut done.counts[at]);
-    if !column.released() {
-        counts.removed = std::mem::take(&mut counts.kept);
-    }
-    if !is_watched(column) {
+    if !is_watched(&binding.columns[at]) {
         return;
     }
     let Some((screen, model)) = binding.screen.as_ref().zip(binding.model.as_ref()) else {
         let found = rows_with_identifiers(rows, at, binding.watched[at]);
-        return done.amend(at, &Vec::from_iter(found.into_iter().map(|row| (row, None))));
+        return done.empty_cells(at, found, Emptied::Screened);
     };
-    // An unknown column without values needs no review.
-    if column.finding.kind.is_none() {
-        counts.empty = rows.columns[at].empty_cells() as u64;
-        counts.kept -= counts.empty;
+    let canonical = |number: &str| binding.canonical(number);
+    for (row, text, decision) in screen.column(&canonical, model, at, rows, patients, records) {
+        done.decide((row, at), &text, decision);
     }
-    let changes =
-        screen.column(&|number| binding.canonical(number), model, at, rows, patients, records);
-    done.amend(at, &Vec::from_iter(changes.iter().map(|(row, new)| (*row, new.as_deref()))));
 }
 
 /// Tells each record whom it names, for texts that may name them again.

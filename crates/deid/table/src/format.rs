@@ -22,6 +22,7 @@ use medveil_deid_core::utility::Column;
 use medveil_schema::Cells;
 
 use crate::assess::Attributes;
+use crate::checked::TreatedTable;
 use crate::columns::Filter;
 use crate::distinct::Distinct;
 use crate::gather::WantedFacts;
@@ -271,6 +272,34 @@ pub trait TableFormat: Debug + Sync {
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError>;
 
+    /// What the plan requires of the table, which has `size` bytes. For the checker.
+    fn treat(
+        &self,
+        _input: File,
+        _size: u64,
+        _terms: &Terms<'_>,
+        _job: &Job<'_>,
+    ) -> Result<TreatedTable, TableError> {
+        Err(std::io::Error::from(std::io::ErrorKind::Unsupported).into())
+    }
+
+    /// Runs `work` on every block of a source, on all threads and in any order. For the checker.
+    fn source_blocks(
+        &self,
+        _input: File,
+        _terms: &Terms<'_>,
+        _stored: Option<&crate::StoredTable>,
+        _work: &(dyn Fn(crate::SourceBlock<'_>) -> Result<(), TableError> + Sync),
+        _job: &Job<'_>,
+    ) -> Result<(), TableError> {
+        Err(std::io::Error::from(std::io::ErrorKind::Unsupported).into())
+    }
+
+    /// The names of the columns.
+    fn names(&self, _input: File, _job: &Job<'_>) -> Result<Vec<String>, TableError> {
+        Err(std::io::Error::from(std::io::ErrorKind::Unsupported).into())
+    }
+
     /// The number of records and bytes, and the root with leaves under a key. `None` if `written`
     /// describes another format.
     fn hash(
@@ -323,6 +352,22 @@ macro_rules! reader_methods {
             job: &Job<'_>,
         ) -> Result<(), TableError> {
             crate::pass::cells::<$reader>($input(self, input)?, stored, each, job)
+        }
+
+        fn source_blocks(
+            &self,
+            input: File,
+            terms: &Terms<'_>,
+            stored: Option<&crate::StoredTable>,
+            work: &(dyn Fn(crate::SourceBlock<'_>) -> Result<(), TableError> + Sync),
+            job: &Job<'_>,
+        ) -> Result<(), TableError> {
+            crate::checked::source_blocks::<$reader>($input(self, input)?, terms, stored, work, job)
+        }
+
+        fn names(&self, input: File, job: &Job<'_>) -> Result<Vec<String>, TableError> {
+            let table = <$reader as crate::reader::TableReader>::open($input(self, input)?, job)?;
+            Ok(crate::reader::TableReader::names(&table).to_vec())
         }
 
         fn sample(

@@ -5,11 +5,11 @@ use medveil_deid_core::action::{Cell, Effect, Secret};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::study::Study;
+use medveil_treatment::Fate;
 
-use crate::bind::{Binding, visit};
+use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue};
 use crate::execute::{BlockSelection, transform};
-use crate::fate::Fate;
 use crate::fingerprints::{NO_ID, id, identity_space, ids, patient_ids};
 use crate::pass::BoundTable;
 use crate::reader::{ReadExtent, TableReader};
@@ -122,7 +122,7 @@ impl BlockFacts {
                     .collect();
             }
         }
-        if let Some(visit) = visit(binding).filter(|_| wanted.changed) {
+        if let Some(visit) = binding.visit_number().filter(|_| wanted.changed) {
             let records = terms.keys.noise.lazy_records(first, &rows.leaves);
             let changed = BlockSelection { columns: &|at| is_changed(binding, at), skipped: &[] };
             let done = transform(binding, terms.plan.head.invalid, rows, &records, changed)?;

@@ -267,7 +267,6 @@ impl GlobalLevels {
             self.columns.iter().zip(&self.levels).enumerate().filter(|(_, (_, l))| **l > 0)
         {
             let mut new = NewColumn::unchanged(n);
-            let counts = &mut done.counts[*c];
             let old = done.columns[*c].as_ref();
             for r in 0..n {
                 let before = old.map_or(NewValue::Kept, |old| old.get(r));
@@ -281,13 +280,6 @@ impl GlobalLevels {
                     NewValue::Removed => "",
                     NewValue::New(text) => text,
                 };
-                if label != text
-                    && matches!(before, NewValue::Kept)
-                    && !(text.is_empty() && old.is_some())
-                {
-                    counts.kept -= 1;
-                    counts.changed += 1;
-                }
                 match (label.is_empty(), label == text, before) {
                     (_, true, NewValue::Kept) => {}
                     (true, _, _) => new.set(r, NewValue::Removed),

@@ -12,7 +12,6 @@ use std::borrow::Cow;
 
 use medveil_columns::{EMPTY_CODE, EncodedColumn};
 use medveil_deid_core::action::{Cell, Effect, Reads, Secret, Tagged, Transform};
-use medveil_deid_core::job::Counts;
 use medveil_deid_core::plan::Invalid;
 use medveil_deid_core::study::{LazyRecords, Record, prepare};
 
@@ -79,7 +78,7 @@ impl<'a> ActionInput<'a, '_> {
         }
 
         let mut column = NewColumn::unchanged(0);
-        let mut counts = Counts { empty: groups[0].size.into(), ..Counts::default() };
+        let (mut unreadable, mut cleaned) = (0, Vec::new());
         let (mut refused, mut failure) = (None, None);
         let mut new_codes = vec![column.add(NewValue::Kept); groups.len()];
         let mut dropped_groups = Vec::new();
@@ -97,13 +96,15 @@ impl<'a> ActionInput<'a, '_> {
                 Ok(Effect::Replaced) => NewValue::New(&text),
                 _ => NewValue::Removed,
             });
+            if action.asks_who() {
+                let passes = cell.record.take_cleaned();
+                cleaned.extend((!passes.is_empty()).then_some((row, passes)));
+            }
             match effect {
-                Ok(Effect::Kept) => counts.kept += size,
-                Ok(Effect::Replaced) => counts.changed += size,
-                Ok(Effect::Removed) => counts.removed += size,
                 Ok(Effect::DropRecord) => dropped_groups.push(index as u32 + 1),
+                Ok(_) => {}
                 Err(refusal) if invalid == Invalid::Redact && !refusal.stops() => {
-                    counts.invalid += size;
+                    unreadable += size;
                     refused.get_or_insert((refusal, row));
                 }
                 Err(refusal) => {
@@ -119,7 +120,8 @@ impl<'a> ActionInput<'a, '_> {
             dropped.extend((0..codes.len()).filter(is_dropped));
         }
         codes.iter_mut().for_each(|code| *code = new_codes[*code as usize]);
-        ActionResult { column: column.with_codes(codes), dropped, counts, refused, failure }
+        let column = column.with_codes(codes);
+        ActionResult { column, dropped, invalid: unreadable, cleaned, refused, failure }
     }
 
     /// The groups in the order of their first rows, and the group of each row. Group 0 has the

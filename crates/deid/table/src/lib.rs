@@ -14,13 +14,12 @@
 //! |---|---|
 //! | `format`, `reader` | the interface for callers; the one on which shared jobs are written |
 //! | [`csv`], `parquet` | the formats, a folder each |
-//! | `outcome`, `names`, `memo` | the result for one table; columns by name; cached findings |
+//! | `outcome`, `memo` | the result for one table; cached findings |
 //! | `block`, `pass`, `release` | encoded columns; the passes that look at them; the last pass |
-//! | `fate`, `bind`, `kernel` | the decision for each column; applies it to each distinct value |
+//! | `bind`, `kernel` | the part of each column; applies its action to each distinct value |
 //! | `execute`, `transformed` | applies all decisions to a block; the result |
-//! | `modelled` | fits the actions to the schema of the run |
-//! | `reading`, `adapters` | detects the spelling of values; lets actions read it |
-//! | `watch` | identifiers in kept columns |
+//! | `account`, `checked` | the counts and decisions of a block; a table as the checker reads it |
+//! | `screen`, `watch`, `answers`, `implied_ages` | cells that must go although a rule keeps them |
 //! | `copied_columns` | kept columns that repeat a protected one |
 //! | `disputes` | tests the kept columns without a release |
 //! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
@@ -33,10 +32,12 @@
 //! | `assess` | feeds the figures of one table |
 //! | `measure`, `columns`, `distinct` | risk, columns and values, without a release |
 
-mod adapters;
+mod account;
+mod answers;
 mod assess;
 mod bind;
 mod block;
+mod checked;
 mod column_kinds;
 mod columns;
 mod contributions;
@@ -46,33 +47,29 @@ pub mod csv;
 mod disputes;
 mod distinct;
 mod execute;
-mod fate;
 mod fingerprints;
 mod format;
 mod gather;
 mod generalise;
+mod implied_ages;
 mod kernel;
 mod knowledge;
 mod linkage;
 mod linking;
-mod listed_items;
 mod local;
 mod measure;
 mod memo;
-mod modelled;
-mod names;
 mod outcome;
 mod parquet;
 mod pass;
 mod patient_rows;
 mod reader;
-mod reading;
 mod recode;
-mod refused_rows;
 pub mod register;
 mod release;
 mod repeated;
 mod sample;
+mod screen;
 mod shared_facts;
 mod summary;
 mod survey;
@@ -88,16 +85,19 @@ pub use medveil_deid_core::file_keys::FileKeys;
 pub use medveil_deid_core::job::{Job, Side};
 pub use medveil_deid_core::order::Order;
 pub use medveil_deid_core::persons::Persons;
+pub use medveil_treatment::labels::may_omit_rows;
+pub use medveil_treatment::patient_pseudonyms;
+pub use medveil_treatment::{BoundColumn, Fate};
+pub use medveil_treatment::{SUBJECT_KINDS, subject_of};
 
 pub use crate::assess::Attributes;
-pub use crate::bind::{SUBJECT_KINDS, subject_of};
 pub use crate::block::StoredTable;
+pub use crate::checked::{SourceBlock, TreatedTable};
 pub use crate::columns::{Filter, Test};
 pub use crate::csv::cached::CachedCsv;
 pub use crate::csv::format::Csv;
 pub use crate::csv::open::clean_csv;
 pub use crate::distinct::Distinct;
-pub use crate::fate::{BoundColumn, Fate};
 pub use crate::fingerprints::visit_id;
 pub use crate::format::{TableFormat, Written};
 pub use crate::gather::WantedFacts;
@@ -105,9 +105,8 @@ pub use crate::generalise::Generalisation;
 pub use crate::linkage::{Tie, fingerprint_in};
 pub use crate::local::{
     Band, Conflict, LabelCheck, Labelling, LocalRecoding, Observations, Recoder, Tightening,
-    Timelines, TraitOutcome, Waiting, WayOut, may_omit_rows,
+    Timelines, TraitOutcome, Waiting, WayOut,
 };
-pub use crate::modelled::patient_pseudonyms;
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::chunks::Chunks as ParquetChunks;
 pub use crate::parquet::description::ParquetDescription;

@@ -11,11 +11,11 @@ use medveil_deid_core::kind::Class;
 use medveil_deid_core::persons::{PatientColumns, Persons, SubjectColumn};
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_deid_core::study::{LazyRecords, MasterKey, Record, Study, Suite};
+use medveil_treatment::IntegerPseudonyms;
+use medveil_treatment::names;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, TextRows};
-use crate::modelled::IntegerPseudonyms;
-use crate::names;
 use crate::reader::TableReader;
 use crate::transformed::TransformedBlock;
 

@@ -68,10 +68,12 @@ impl<'a> RiskFeed<'a> {
         hidden: &[Vec<usize>],
     ) {
         let taken = taken_rows(&done.skipped);
+        let screen = binding.screen.as_ref().zip(binding.model.as_ref());
         let mut block = RecordBlock {
             records: self.record_keys(binding, rows, (people, done), &taken),
             marks: &self.marks,
-            answers: binding.model.as_ref().map(|model| model.answers(rows)).unwrap_or_default(),
+            answers: screen
+                .map_or_else(Vec::new, |(screen, model)| screen.all_answers(&model.table, rows)),
             ..RecordBlock::default()
         };
         let guide = self.linker.guide();
@@ -104,7 +106,7 @@ impl<'a> RiskFeed<'a> {
         (people, done): (&[u64], &TransformedBlock),
         taken: &[Range<usize>],
     ) -> Vec<RecordKeys> {
-        let excluded = binding.excluded_rows(rows);
+        let excluded = binding.excluded_rows(&rows.columns);
         let mut visits = binding.visit.map(|at| {
             let column = &rows.columns[at];
             (column, column.codes(), id_in_column(binding, at), vec![None; column.value_count()])

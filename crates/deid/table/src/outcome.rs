@@ -1,12 +1,13 @@
 //! The protection of one table, and the result of its run.
 
+use medveil_deid_core::account::Outcomes;
 use medveil_deid_core::action::Refusal;
 use medveil_deid_core::assess::Assessment;
 use medveil_deid_core::job::{Counts, Side};
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::search::SearchResult;
+use medveil_treatment::BoundColumn;
 
-use crate::fate::BoundColumn;
 use crate::generalise::Generalisation;
 use crate::linkage::Tie;
 
@@ -15,8 +16,14 @@ use crate::linkage::Tie;
 pub struct TableOutcome {
     /// The format with its details, such as `csv (utf-8, comma)`.
     pub format: String,
-    /// The decision about each column, and its effects.
+    /// The decision about each column, and what finally became of its values.
     pub columns: Vec<(BoundColumn, Counts)>,
+    /// The same counts with emptied, hidden and withheld values apart. A column that holds
+    /// variables is counted by the cells of the file.
+    pub outcomes: Vec<Outcomes>,
+    /// For each column that the plan keeps, the cells that were emptied or cleaned because they do
+    /// not belong there.
+    pub screened: Vec<u64>,
     /// For each column, the first value that was removed because its action could not read it: the
     /// reason and the row.
     pub refused: Vec<Option<(Refusal, u64)>>,

@@ -98,7 +98,7 @@ fn read_and_store<T: Send>(
     Ok(())
 }
 
-fn replay<T: Send>(
+pub(crate) fn replay<T: Send>(
     stored: &StoredTable,
     extent: ReadExtent,
     job: &Job<'_>,

@@ -10,10 +10,10 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::study::Prf;
 use medveil_schema::Cells;
+use medveil_treatment::names::find;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, TextRows};
-use crate::names::find;
 use crate::shared_facts::Terms;
 
 /// An open table of one format.

@@ -13,10 +13,10 @@ use medveil_deid_core::cell::is_same;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::hierarchy::Hierarchy;
 use medveil_deid_core::search::{Counter, Recoding, Sensitive, Tuples};
+use medveil_treatment::names::find;
 use serde::Serialize;
 
 use crate::block::TextRows;
-use crate::names::find;
 use crate::survey::{Survey, is_nobody};
 
 /// The role of each column in a table.

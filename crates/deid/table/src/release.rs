@@ -7,10 +7,11 @@ use std::io;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
+use medveil_decisions::{RecordDecisions, Recorder, Withheld};
 use medveil_deid_core::action::Refusal;
 use medveil_deid_core::assess::{Assessment, Assessor, Followed, Part, Spec, WaitingClasses};
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::order::{Order, Scratch};
 use medveil_deid_core::persons::Persons;
@@ -18,6 +19,7 @@ use medveil_deid_core::pipeline::{self, Width};
 use medveil_deid_core::study::LazyRecords;
 use medveil_scratch::SpillStore;
 
+use crate::account::{ColumnAccount, FinalBlock, Reasons, count_rewritten};
 use crate::bind::Binding;
 use crate::block::{BlockOrigin, ColumnBlock, StoredTable};
 use crate::contributions::{self, RecordCounter};
@@ -27,7 +29,7 @@ use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::linkage::{PatientFollower, Tie, patient_columns};
 use crate::linking::RiskFeed;
 use crate::outcome::TableOutcome;
-use crate::shared_facts::{SharedFacts, Terms, left_out};
+use crate::shared_facts::{SharedFacts, TableContext, Terms, left_out};
 use crate::transformed::TransformedBlock;
 use crate::trial::sample_block;
 use crate::{assess, fingerprints};
@@ -55,7 +57,8 @@ pub(crate) struct BlockFigures {
     bytes: u64,
     /// The ranks of the released records, if they change their order.
     pub(crate) ranks: Vec<u128>,
-    pub(crate) counts: Vec<Counts>,
+    pub(crate) accounts: Vec<ColumnAccount>,
+    pub(crate) decisions: Vec<RecordDecisions>,
     pub(crate) refused: Vec<Option<(Refusal, u64)>>,
     pub(crate) copies: CopiedStretches,
     pub(crate) part: Part,
@@ -77,7 +80,9 @@ pub(crate) struct TableTotals<'a> {
     records: u64,
     /// The size of the records in the input.
     pub(crate) bytes: u64,
-    counts: Vec<Counts>,
+    accounts: Vec<ColumnAccount>,
+    /// It takes the decisions about the file with this name.
+    recorder: Option<(&'a Recorder, &'a str)>,
     refused: Vec<Option<(Refusal, u64)>>,
     copies: CopiedStretches,
     assessor: Assessor,
@@ -125,7 +130,7 @@ impl<'a> BlockExecutor<'a> {
         &self,
         assessor: Assessor,
         header: Option<Hash>,
-        scratch: Option<&'s Scratch<'s>>,
+        TableContext { scratch, recorder, file, .. }: TableContext<'s>,
     ) -> TableTotals<'s> {
         let mut tree = Builder::new(self.terms.study.suite());
         tree.extend(header.as_slice());
@@ -135,7 +140,8 @@ impl<'a> BlockExecutor<'a> {
             tree,
             records: 0,
             bytes: 0,
-            counts: vec![Counts::default(); columns],
+            accounts: vec![ColumnAccount::default(); columns],
+            recorder: recorder.map(|recorder| (recorder, file)),
             refused: vec![None; columns],
             copies: CopiedStretches::default(),
             assessor,
@@ -167,41 +173,53 @@ impl<'a> BlockExecutor<'a> {
         if drops_empty {
             done.drop_empty();
         }
+        let mut reasons = Reasons::new(binding, rows, &done);
+
+        let people = fingerprints::people(binding, rows);
         if let Some(shared) = beside.alike {
             shared.apply(self.terms, binding, rows, first, &mut done);
+            reasons.add(&done, |row| match people.get(row) {
+                Some(patient) if shared.is_waiting(*patient) => Withheld::Waiting,
+                _ => Withheld::Followed,
+            });
         }
-        let before_recoding = done.counts.clone();
         if let Some(chosen) = self.chosen {
             chosen.apply(binding, rows, &mut done).map_err(|error| rows.origin.locate(error))?;
+            reasons.add(&done, |_| match chosen {
+                ChosenRecoding::Global(_) => Withheld::Suppressed,
+                ChosenRecoding::Local(_) => Withheld::Omitted,
+            });
         }
         if let Some(journal) = self.terms.journal(first) {
             journal.frozen_labels(binding, rows, &mut done);
         }
         amend(rows, &mut done);
-        binding.recount_sparse(rows, &before_recoding, &mut done);
-        done.count_null_marks(binding, rows);
         for (_, row) in done.refused.iter_mut().flatten() {
             *row = rows.origin.row_in_file(*row);
         }
-        let figures = self.measure(source, rows, &records, &done);
+
+        let hidden = binding.hidden_entries(&source.columns);
+        let block = FinalBlock { binding, rows, done: &done, hidden: &hidden };
+        let mut figures = self.measure(&block, &people, &records, reasons);
         binding.write_variables(source, rows, &mut done);
+        count_rewritten(binding, source, &done, &mut figures.accounts);
         Ok((done, figures))
     }
 
     fn measure(
         &self,
-        source: &ColumnBlock,
-        rows: &ColumnBlock,
+        block: &FinalBlock<'_>,
+        people: &[u64],
         records: &LazyRecords<'_>,
-        done: &TransformedBlock,
+        reasons: Reasons,
     ) -> BlockFigures {
-        let (Terms { study, keys, beside, .. }, binding) = (*self.terms, self.binding);
+        let Terms { study, keys, beside, .. } = *self.terms;
+        let FinalBlock { binding, rows, done, hidden } = *block;
         let BlockOrigin { first, bytes, .. } = rows.origin;
-        let people = fingerprints::people(binding, rows);
-        let known = (people.as_slice(), done);
+        let known = (people, done);
         let part = assess::assess(&self.spec, &self.followed, binding, rows, known, first);
         if let Some(linking) = &self.linking {
-            linking.add(binding, rows, known, &binding.hidden_entries(source));
+            linking.add(binding, rows, known, hidden);
         }
         if let Some(roll_call) = beside.alike.and_then(SharedFacts::roll_call) {
             roll_call.add(binding, rows, known);
@@ -217,17 +235,24 @@ impl<'a> BlockExecutor<'a> {
             .order
             .as_ref()
             .map(|order| order.ranks(numbers(false).map(|number| keys.noise.place(number))));
+        let is_corrected = |row: usize| {
+            beside
+                .alike
+                .zip(people.get(row))
+                .is_some_and(|(all, patient)| all.is_corrected(*patient))
+        };
         BlockFigures {
             leaves: Arc::clone(&rows.leaves),
             bytes,
             ranks: ranks.unwrap_or_default(),
-            counts: done.counts.clone(),
+            accounts: block.accounts(),
+            decisions: block.decisions(reasons, &is_corrected, &keys.noise),
             refused: done.refused.clone(),
             copies: self.copies.block(binding, rows, done, first),
             part,
             persons: self.follow.as_ref().map(|follow| follow.block(binding, rows, records, done)),
             patients: match beside.counted {
-                true => contributions::released(&people, done),
+                true => contributions::released(people, done),
                 false => Vec::new(),
             },
             dropped: if keys.kinds.is_some() { numbers(true).collect() } else { Vec::new() },
@@ -278,7 +303,10 @@ impl TableTotals<'_> {
         self.tree.extend(&block.leaves);
         self.records += block.leaves.len() as u64;
         self.bytes += block.bytes;
-        self.counts.iter_mut().zip(block.counts).for_each(|(total, part)| *total += part);
+        self.accounts.iter_mut().zip(block.accounts).for_each(|(total, part)| *total += part);
+        if let Some((recorder, file)) = self.recorder {
+            recorder.add(file, &block.decisions);
+        }
         for (first, next) in self.refused.iter_mut().zip(block.refused) {
             *first = first.or(next);
         }
@@ -314,7 +342,9 @@ impl TableTotals<'_> {
             format,
             patients: patient_columns(&binding),
             selecting_rules: binding.selecting_rules(),
-            columns: binding.columns.into_iter().zip(self.counts).collect(),
+            outcomes: self.accounts.iter().map(|account| account.outcomes).collect(),
+            screened: self.accounts.iter().map(|account| account.screened).collect(),
+            columns: binding.into_counted(&self.accounts),
             refused: self.refused,
             input: Side::new(&self.tree, self.records, bytes),
             dropped: self.records - output.records,

@@ -13,18 +13,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::{SEED, both, push, spread};
 use medveil_anonymity::tally::{FingerprintMap, under};
+use medveil_decisions::Emptied;
 use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::cell::text;
 use medveil_deid_core::study::NoiseKey;
 use medveil_identifiers::decimal::Decimal;
 use medveil_schema::Journal;
 
-use crate::bind::{Binding, visit};
+use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue};
 use crate::fingerprints::people;
 use crate::register::{FROZEN_LABEL, SharedLabels};
 use crate::summary::is_kept;
-use crate::transformed::TransformedBlock;
+use crate::transformed::{CellDecision, TransformedBlock};
 
 /// A column that repeats the numbers of other columns.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
@@ -196,7 +197,11 @@ impl ChangedNumbers {
                     journal.substitute(name, *row, Some(released.unwrap_or_default()));
                 }
             }
-            done.amend(column, &cells);
+            for (row, released) in cells {
+                let why = released
+                    .map_or(CellDecision::Emptied(Emptied::Repeated), |_| CellDecision::Copied);
+                done.decide((row, column), released.unwrap_or_default(), why);
+            }
         }
     }
 }
@@ -230,10 +235,7 @@ impl BlockJournal<'_> {
                     .filter(|(_, new)| InlineText::new(new).is_some())
             };
             let released: Vec<_> = rows.column(column).enumerate().filter_map(replace).collect();
-            let cells = released
-                .iter()
-                .map(|(row, new)| (*row, Some(&**new).filter(|new| !new.is_empty())));
-            done.amend(column, &cells.collect::<Vec<_>>());
+            done.overwrite(rows, column, released.into_iter().map(|(row, new)| (row, new.into())));
         }
     }
 
@@ -307,7 +309,7 @@ impl ChangedNumbers {
     pub(super) fn compare_block(&self, binding: &Binding, rows: &ColumnBlock) -> SampledVisits {
         let mut seen = SampledVisits::default();
         let Some(visits) =
-            visit(binding).map(|column| crate::fingerprints::ids(binding, column, rows))
+            binding.visit_number().map(|column| crate::fingerprints::ids(binding, column, rows))
         else {
             return seen;
         };

@@ -20,6 +20,7 @@ use std::sync::Arc;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::groups::Groups;
 use medveil_anonymity::tally::FingerprintMap;
+use medveil_decisions::{Emptied, Recorder};
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::file_keys::FileKeys;
@@ -28,14 +29,15 @@ use medveil_deid_core::order::{Order, Scratch};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{NoiseKey, Study};
 use medveil_risk::Linker;
+use medveil_treatment::{KnownDays, TableTreatment};
 
-use crate::bind::{Binding, visit};
+use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue, StoredTable};
 use crate::fingerprints::{NO_ID, ids, patient_ids, patient_key, people};
 use crate::register::{Roll, RollCall, SharedLabels};
 use crate::repeated::{BlockJournal, ChangedNumbers, Repeated};
 use crate::summary::Grain;
-use crate::transformed::TransformedBlock;
+use crate::transformed::{CellDecision, TransformedBlock};
 
 /// The inputs of a run for one table.
 #[derive(Clone, Copy)]
@@ -49,17 +51,29 @@ pub struct Terms<'a> {
 }
 
 impl<'a> Terms<'a> {
-    /// Applies the plan to the table's columns. If none names the patients, they are counted by the
-    /// one that the caller names.
+    /// Applies the plan to the table's columns.
     pub(super) fn bind(&self, findings: Vec<ColumnFinding>) -> Result<Binding, TableError> {
-        let mut binding =
-            Binding::for_file(self.plan, self.study, self.keys.noise.file(), findings)?;
-        let named =
-            |name: &str| binding.columns.iter().position(|column| column.finding.name == name);
-        binding.patient = binding.patient.or_else(|| self.beside.patient.and_then(named));
+        let treatment = self.treat(findings, KnownDays::Hidden)?;
+        let mut binding = Binding::new(self.plan, self.study, self.keys.noise.file(), treatment)?;
+        self.name_patient(&mut binding);
         binding.visit =
             binding.visit.filter(|at| binding.model.is_some() || binding.patient != Some(*at));
         Ok(binding)
+    }
+
+    pub(super) fn treat(
+        &self,
+        findings: Vec<ColumnFinding>,
+        known_days: KnownDays,
+    ) -> Result<TableTreatment, TableError> {
+        TableTreatment::new(self.plan, self.study, self.keys.noise.file(), findings, known_days)
+    }
+
+    /// If no column names the patients, they are counted by the one that the caller names.
+    pub(super) fn name_patient(&self, table: &mut TableTreatment) {
+        let named =
+            |name: &str| table.columns.iter().position(|column| column.finding.name == name);
+        table.patient = table.patient.or_else(|| self.beside.patient.and_then(named));
     }
 
     /// The journal at the block that begins with record `first`, if the run keeps or replays one.
@@ -107,6 +121,8 @@ pub struct TableContext<'a> {
     pub in_parts: bool,
     /// A class size that a global search must reach, beyond the plan's models.
     pub least_class: Option<u64>,
+    /// It takes the decisions of the pass that releases the table.
+    pub recorder: Option<&'a Recorder>,
 }
 
 /// Facts about people and visits that hold in all tables of a run.
@@ -131,6 +147,8 @@ pub struct SharedFacts {
     pub(super) shards: usize,
     /// The newcomers whom this delivery holds back, sorted.
     waiting: Vec<u64>,
+    /// The patients whose labels need not cover their present values, sorted.
+    corrected: Vec<u64>,
     /// The labels of the study, if they are frozen.
     frozen: Option<SharedLabels>,
     roll_call: Option<RollCall>,
@@ -144,6 +162,7 @@ pub(super) struct PortableFacts {
     last_noisy_rank: Vec<(u64, u64)>,
     changed: ChangedNumbers,
     waiting: Vec<u64>,
+    corrected: Vec<u64>,
 }
 
 impl SharedFacts {
@@ -156,6 +175,7 @@ impl SharedFacts {
             noised,
             changed: self.changed.clone(),
             waiting: self.waiting.clone(),
+            corrected: self.corrected.clone(),
             last_noisy_rank: self.last_noisy_rank.iter().map(|(who, last)| (*who, *last)).collect(),
         }
     }
@@ -169,6 +189,7 @@ impl SharedFacts {
         self.last_noisy_rank.extend(facts.last_noisy_rank);
         self.changed.merge(facts.changed);
         self.waiting.extend(facts.waiting);
+        self.corrected.extend(facts.corrected);
     }
 
     /// Makes an empty collection. `contributions` is the highest number of records with noise that
@@ -191,7 +212,17 @@ impl SharedFacts {
     /// Makes the tables follow a delivery's `labels`, and drop the newcomers who are `waiting`.
     pub fn follow(&mut self, labels: &SharedLabels, waiting: &[u64]) {
         self.waiting = waiting.to_vec();
+        self.corrected = labels.corrected();
         self.frozen = Some(labels.clone());
+    }
+
+    /// Whether the patient with this fingerprint waits for a later delivery.
+    pub(super) fn is_waiting(&self, patient: u64) -> bool {
+        self.waiting.binary_search(&patient_key(patient)).is_ok()
+    }
+
+    pub(super) fn is_corrected(&self, patient: u64) -> bool {
+        self.corrected.binary_search(&patient_key(patient)).is_ok()
     }
 
     /// Lets the tables that are observed or released from now on list their patients.
@@ -269,7 +300,7 @@ impl SharedFacts {
     ) {
         if !self.waiting.is_empty() {
             for (dropped, patient) in done.dropped.iter_mut().zip(people(binding, rows)) {
-                *dropped |= self.waiting.binary_search(&patient_key(patient)).is_ok();
+                *dropped |= self.is_waiting(patient);
             }
         }
         if let Some(at) = binding.patient.filter(|_| binding.refusers.has_dropped()) {
@@ -286,7 +317,8 @@ impl SharedFacts {
         let visits = !self.gone.is_empty() || !repeated.is_empty();
         let people =
             binding.patient.filter(|_| people).map(|column| patient_ids(binding, column, rows));
-        let visits = visit(binding).filter(|_| visits).map(|column| ids(binding, column, rows));
+        let visits =
+            binding.visit_number().filter(|_| visits).map(|column| ids(binding, column, rows));
         if !self.gone.is_empty() {
             for ids in people.iter().chain(&visits) {
                 for (row, id) in ids.iter().enumerate().filter(|(_, id)| self.gone.contains_key(id))
@@ -330,12 +362,9 @@ impl SharedFacts {
                 Some(NewValue::Removed) => false,
                 Some(NewValue::New(text)) => text != class,
             };
-            let cells: Vec<(usize, Option<&str>)> = old
-                .iter()
-                .filter(|row| other(row))
-                .map(|row| (*row, Some(class.as_str())))
-                .collect();
-            done.amend(*column, &cells);
+            for row in Vec::from_iter(old.iter().copied().filter(other)) {
+                done.decide((row, *column), class, CellDecision::Oldest);
+            }
         }
     }
 
@@ -364,9 +393,8 @@ impl SharedFacts {
                     .as_ref()
                     .is_some_and(|new| matches!(new.get(**row), NewValue::New(_)))
             };
-            let cells: Vec<(usize, Option<&str>)> =
-                beyond.iter().filter(is_there).map(|row| (*row, None)).collect();
-            done.amend(*column, &cells);
+            let noisy = beyond.iter().filter(is_there).copied().collect();
+            done.empty_cells(*column, noisy, Emptied::Contributions);
         }
     }
 }
@@ -392,12 +420,12 @@ pub(super) fn left_out(
     let column = match terms.beside.grain {
         _ if terms.beside.alike.is_none() || !done.dropped.contains(&true) => None,
         Grain::Person => binding.patient,
-        Grain::Visit => visit(binding),
+        Grain::Visit => binding.visit_number(),
         Grain::Part => None,
     };
     let Some(column) = column else { return Vec::new() };
     // An item that the study does not list takes nobody with it.
-    let excluded = binding.excluded_rows(rows);
+    let excluded = binding.excluded_rows(&rows.columns);
     let all = ids(binding, column, rows).into_iter().enumerate();
     let dropped = all.filter(|(row, id)| done.dropped[*row] && !excluded[*row] && *id != NO_ID);
     dropped.map(|(_, id)| id).collect()

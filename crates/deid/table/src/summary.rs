@@ -6,10 +6,10 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::action::Output;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_schema::meaning::RowUnit;
+use medveil_treatment::Fate;
 
-use crate::bind::{Binding, visit};
+use crate::bind::Binding;
 use crate::block::TextRows;
-use crate::fate::Fate;
 use crate::fingerprints::{NO_ID, id_in_column};
 
 /// The kind of thing that a record of a table describes.
@@ -54,7 +54,7 @@ pub struct TableSummary {
 impl TableSummary {
     /// The table's first records, `rows`, matter only if it has no model.
     pub(super) fn new(binding: &Binding, rows: &impl TextRows) -> TableSummary {
-        let (patient, visit) = (binding.patient, visit(binding));
+        let (patient, visit) = (binding.patient, binding.visit_number());
         let grain = match (&binding.model, visit, patient) {
             (Some(model), ..) => Grain::from_row(model.table.row),
             (None, Some(visit), _) if is_unique(binding, rows, visit) => Grain::Visit,

@@ -20,11 +20,11 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::hierarchy::Hierarchy;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::search::{Index, People};
+use medveil_treatment::names::find;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, TextRows};
 use crate::execute::{BlockSelection, transform};
-use crate::names::find;
 use crate::pass::BoundTable;
 use crate::reader::{ReadExtent, TableReader};
 use crate::shared_facts::Terms;

@@ -2,13 +2,14 @@
 
 use std::borrow::Cow;
 
-use medveil_deid_core::action::{Change, Refusal};
+use medveil_decisions::Emptied;
+use medveil_deid_core::action::Refusal;
 use medveil_deid_core::cell::is_missing;
-use medveil_deid_core::job::Counts;
+use medveil_deid_core::spans::CleanedText;
+use medveil_treatment::Fate;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewColumn, NewValue};
-use crate::fate::Fate;
 
 /// The result for a block, column by column.
 pub(super) struct TransformedBlock {
@@ -20,8 +21,10 @@ pub(super) struct TransformedBlock {
     pub empty: Vec<bool>,
     /// Whether the pass skips each record. It then counts as empty, and may be left raw.
     pub skipped: Vec<bool>,
-    /// The number of values that each action kept, changed or removed.
-    pub counts: Vec<Counts>,
+    /// The number of values that each action could not read.
+    pub invalid: Vec<u64>,
+    /// The decisions that the results do not show, each with its row and column.
+    pub decisions: Vec<(usize, usize, CellDecision)>,
     /// For each column, the first value that was removed because its action could not read it: the
     /// reason and the record, from 1.
     pub refused: Vec<Option<(Refusal, u64)>>,
@@ -30,6 +33,15 @@ pub(super) struct TransformedBlock {
     pub followed: u64,
     /// For each recoded column of ages: the first age of the rows that show a later one.
     pub first_ages: Vec<(usize, Vec<Option<String>>)>,
+}
+
+/// Why a cell is not what its rule makes of it.
+#[derive(Clone)]
+pub(super) enum CellDecision {
+    Emptied(Emptied),
+    Cleaned(Vec<CleanedText>),
+    Oldest,
+    Copied,
 }
 
 impl TransformedBlock {
@@ -48,30 +60,22 @@ impl TransformedBlock {
         !self.dropped[row] && !self.empty[row]
     }
 
-    /// Replaces the results for some cells of a column. `cells` has their rows in order, each with
-    /// its new text, or `None` to remove the value.
-    pub(super) fn amend(&mut self, column: usize, cells: &[(usize, Option<&str>)]) {
-        if cells.is_empty() {
-            return;
-        }
-        let (rows, counts) = (self.dropped.len(), &mut self.counts[column]);
+    /// Replaces the result for a cell, and notes why. An empty text removes the value.
+    pub(super) fn decide(&mut self, (row, column): (usize, usize), text: &str, why: CellDecision) {
+        let rows = self.dropped.len();
         let new = self.columns[column].get_or_insert_with(|| NewColumn::unchanged(rows));
-        for &(row, text) in cells {
-            match new.get(row) {
-                NewValue::Kept => counts.kept -= 1,
-                NewValue::Removed => counts.removed -= 1,
-                NewValue::New(_) => counts.changed -= 1,
-            }
-            match text {
-                Some(_) => counts.changed += 1,
-                None => counts.removed += 1,
-            }
-            new.set(row, text.map_or(NewValue::Removed, NewValue::New));
+        new.set(row, if text.is_empty() { NewValue::Removed } else { NewValue::New(text) });
+        self.decisions.push((row, column, why));
+    }
+
+    /// Removes the values of a column in these rows.
+    pub(super) fn empty_cells(&mut self, column: usize, rows: Vec<usize>, reason: Emptied) {
+        for row in rows {
+            self.decide((row, column), "", CellDecision::Emptied(reason));
         }
     }
 
-    /// Like [`amend`](Self::amend), also for cells that were empty or invalid. An empty text
-    /// removes the value.
+    /// Replaces the results for some cells of a column. An empty text removes the value.
     pub(super) fn overwrite<'a>(
         &mut self,
         rows: &ColumnBlock,
@@ -92,37 +96,10 @@ impl TransformedBlock {
     ) {
         // A typed format builds a recoded column again in every block, even without `cells`.
         let new = self.columns[column].get_or_insert_with(|| NewColumn::unchanged(rows.rows()));
-        let raw = rows.columns[column].codes();
-        let (mut were_kept, mut were_empty, mut were_removed) = (0, 0, 0);
-        cells.for_each(|(row, code)| {
-            match new.get(row) {
-                NewValue::Kept => {
-                    were_kept += 1;
-                    were_empty += u64::from(raw[row] == medveil_columns::EMPTY_CODE);
-                }
-                NewValue::Removed => were_removed += 1,
-                NewValue::New(_) => {}
-            }
-            new.set(
-                row,
-                match text(code) {
-                    "" => NewValue::Removed,
-                    text => NewValue::New(text),
-                },
-            );
-        });
-
-        // An emptied cell counts as changed, also after an earlier call. In a kept column,
-        // `removed` counts identifiers that were found.
-        let counts = &mut self.counts[column];
-        let empty = counts.empty.min(were_empty);
-        let invalid = counts.invalid.min(were_removed);
-        let removed = counts.removed.min(were_removed - invalid);
-        counts.empty -= empty;
-        counts.kept -= were_kept - empty;
-        counts.invalid -= invalid;
-        counts.removed -= removed;
-        counts.changed += were_kept + invalid + removed;
+        for (row, code) in cells {
+            let text = text(code);
+            new.set(row, if text.is_empty() { NewValue::Removed } else { NewValue::New(text) });
+        }
     }
 
     /// Whether a cell has a mark for a missing value, such as `NA`, and leaves empty. Nothing is
@@ -132,36 +109,27 @@ impl TransformedBlock {
             && is_missing(rows.text(row, column))
     }
 
-    /// Counts such marks as empty cells, unless the action removes every value. No cell may be
-    /// changed afterwards.
-    pub(super) fn count_null_marks(&mut self, binding: &Binding, rows: &ColumnBlock) {
-        for (at, column) in binding.columns.iter().enumerate() {
-            if self.counts[at].removed > 0 && column.change() != Change::Removed {
-                let missing = rows.columns[at].map(is_missing);
-                let marks = (0..rows.rows())
-                    .filter(|row| missing[*row] && self.is_null_mark(rows, *row, at));
-                let marks = self.counts[at].removed.min(marks.count() as u64);
-                self.counts[at].removed -= marks;
-                self.counts[at].empty += marks;
-            }
-        }
-    }
-
     /// Every column before and after the plan, for steps that read whole records.
     pub(super) fn compared<'a>(
         &'a self,
         binding: &Binding,
         rows: &'a ColumnBlock,
     ) -> Vec<ComparedColumn<'a>> {
-        let columns = rows.columns.iter().zip(&self.columns).zip(&binding.columns);
-        columns
-            .map(|((old, new), bound)| ComparedColumn {
-                values: old.values(),
-                codes: old.codes(),
-                new: new.as_ref(),
-                is_released: bound.released(),
-            })
-            .collect()
+        (0..rows.columns.len()).map(|at| self.compare(binding, rows, at)).collect()
+    }
+
+    pub(super) fn compare<'a>(
+        &'a self,
+        binding: &Binding,
+        rows: &'a ColumnBlock,
+        at: usize,
+    ) -> ComparedColumn<'a> {
+        ComparedColumn {
+            values: rows.columns[at].values(),
+            codes: rows.columns[at].codes(),
+            new: self.columns[at].as_ref(),
+            is_released: binding.columns[at].released(),
+        }
     }
 
     /// The released text of a cell. It is empty if nothing is released.

@@ -1,116 +1,27 @@
-//! Variables that are no columns of their file, under a plan.
-//!
-//! Every pass sees a block with one column for each entry of the dictionary. Only the writers see
-//! the file's own columns again.
+//! Lets every pass see a block with one column for each variable. Only the writers see the file's
+//! own columns again.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use medveil_columns::ColumnEncoder;
-use medveil_deid_core::action::{Change, Output, Site};
-use medveil_deid_core::cell::same_header;
-use medveil_deid_core::extract::Extract;
-use medveil_deid_core::job::Counts;
-use medveil_deid_core::plan::{Match, Plan};
-use medveil_deid_core::study::Study;
-use medveil_schema::variables::{AgeReading, Notation, Place, Shape};
-use medveil_schema::{Cells, Column, KnownAs, Table};
+use medveil_deid_core::action::Output;
+use medveil_schema::Column;
+use medveil_schema::variables::{Notation, Place};
+use medveil_treatment::{BoundColumn, Fate};
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewColumn, NewValue};
-use crate::fate::{BoundColumn, Fate};
-use crate::modelled::TableModel;
 use crate::transformed::TransformedBlock;
-
-/// How the variables of one table lie in its file.
-pub(crate) struct Variables {
-    shape: Shape,
-    /// The hosts that a rule names. That rule sees their cells whole, and may drop rows by them.
-    ruled: BTreeSet<usize>,
-}
-
-impl Variables {
-    /// `None` for a plain table. It changes the entries so that no variable escapes what the plan,
-    /// the dictionary or a grant says about the column in which it stands.
-    pub(crate) fn new(plan: &Plan, extract: &Extract, table: &mut Table) -> Option<Variables> {
-        let withheld = extract.withheld().get(&table.file);
-        let is_withheld =
-            |name: &str| withheld.into_iter().flatten().any(|it| same_header(it, name));
-        let unasked = unasked_entries(extract, table);
-        let mut ruled = BTreeSet::new();
-        let mut loses_unit = false;
-        for at in 0..table.columns.len() {
-            let entry = &table.columns[at];
-            loses_unit |= entry.unit.as_deref().is_some_and(is_withheld);
-            let Some(place) = &entry.place else { continue };
-            let mut is_removed = entry.remove || is_withheld(&entry.name);
-            if !entry.follows_host() && !table.is_appended(entry) {
-                let hosts = place.hosts().iter().filter_map(|name| table.position(name));
-                for (index, host) in hosts.enumerate() {
-                    let column = &table.columns[host];
-                    // A date that loses its month or day is still of use.
-                    is_removed |= index == 0 && (column.remove || is_withheld(&column.name));
-                    if has_own_rule(plan, table, column) {
-                        ruled.insert(host);
-                        is_removed = true;
-                    }
-                }
-            }
-            // An item without a kind of its own is a result like the others in its column.
-            if let (Place::Item { value, .. }, None) = (place, entry.kind)
-                && !entry.follows_host()
-                && !entry.is_demographic()
-                && !is_removed
-                && let Some(host) =
-                    table.position(value).filter(|at| table.columns[*at].may_hold_results())
-            {
-                table.columns[at].kind = table.columns[host].kind;
-            }
-            table.columns[at].remove = is_removed;
-        }
-        for at in 0..table.columns.len() {
-            if table.date_with_part(&table.columns[at]).is_some() {
-                let part = &mut table.columns[at];
-                part.kind = None;
-                part.known_as = Some(KnownAs::Chart);
-                part.roles.clear();
-            }
-        }
-
-        let forms_classes = plan.privacy.as_ref().is_some_and(|it| it.asks() && it.searches());
-        let ages =
-            if forms_classes || loses_unit { AgeReading::WholeYears } else { AgeReading::Exact };
-        let shape = Shape::new(table, extract.input_name(&table.file), ages)?;
-        Some(Variables { shape: shape.with_unasked(&unasked), ruled })
-    }
-}
 
 impl Binding {
     /// The variables of a block of the file; `None` if they are its columns.
     pub(crate) fn read_variables(&self, source: &ColumnBlock) -> Option<ColumnBlock> {
-        let (Variables { shape, ruled }, _) = self.variables()?;
-        let cells = shape.read(source);
-        let mut encoder = ColumnEncoder::default();
-        let columns = (0..cells.columns()).map(|at| match source.columns.get(at) {
-            Some(column) if ruled.contains(&at) || !cells.differs(at) => column.clone(),
-            _ => {
-                let (texts, codes) = cells.dictionary(at);
-                encoder.encode_coded(&texts, &codes)
-            }
-        });
         Some(ColumnBlock {
-            columns: columns.collect(),
+            columns: self.treatment.read_variables(&source.columns)?,
             origin: source.origin.clone(),
             leaves: Arc::clone(&source.leaves),
             cache: source.cache.clone(),
-            unselected: self.unselected_rows(source),
+            unselected: self.unselected_rows(&source.columns),
         })
-    }
-
-    /// For each row of `source`, the entries that it loses together with a withheld item.
-    pub(crate) fn hidden_entries(&self, source: &ColumnBlock) -> Vec<Vec<usize>> {
-        let variables = self.variables();
-        variables.map(|(variables, _)| variables.shape.hidden_entries(source)).unwrap_or_default()
     }
 
     /// Turns the results for the variables in `rows` into results for the columns of `source`.
@@ -120,98 +31,36 @@ impl Binding {
         rows: &ColumnBlock,
         done: &mut TransformedBlock,
     ) {
-        let Some((Variables { shape, .. }, table)) = self.variables() else { return };
+        if !self.has_variables() {
+            return;
+        }
+        let rewritten = Vec::from_iter((0..self.columns.len()).filter(|at| self.is_rewritten(*at)));
         let mut written: Vec<Option<NewColumn>> = Vec::new();
         written.resize_with(self.columns.len(), || None);
-        for at in shape.touched().iter().filter(|at| self.is_written(**at)) {
+        for at in rewritten.iter().filter(|at| self.is_written(**at)) {
             written[*at] = Some(NewColumn::unchanged(source.rows()));
         }
 
-        // A row stays as it is unless a variable takes one of its cells, or the plan changes one.
-        let mut is_changed = shape.rearranged_rows(source);
-        for at in shape.touched().iter().copied().filter(|at| written[*at].is_some()) {
-            if table.columns[at].remove || at >= source.columns.len() {
-                is_changed.fill(true);
-            } else if let Some(new) = &done.columns[at] {
-                (0..).zip(&mut is_changed).for_each(|(row, it)| *it |= new.place(row).is_some());
-            }
-        }
-
         let results = &*done;
-        shape.write_rows(
-            source,
-            &mut (0..source.rows()).filter(|row| is_changed[*row]),
+        self.treatment.write_variables(
+            (&source.columns, &rows.columns),
             &|row, at| results.released(self, rows, row, at),
             &mut |row, at, text| {
-                let Some(column) = &mut written[at] else { return };
-                let text = if table.columns[at].remove { "" } else { text };
-                if source.columns.get(at).is_none_or(|old| old.text(row) != text) {
-                    column.set(
-                        row,
-                        if text.is_empty() { NewValue::Removed } else { NewValue::New(text) },
-                    );
-                }
+                let value = if text.is_empty() { NewValue::Removed } else { NewValue::New(text) };
+                written[at].iter_mut().for_each(|column| column.set(row, value));
             },
         );
-        for at in shape.touched() {
-            done.columns[*at] = written[*at].take();
+        for at in rewritten {
+            done.columns[at] = written[at].take();
         }
     }
 
-    /// Whether a variable has no cell in the rows where it is empty. Recoding labels all rows of a
-    /// patient, but those labels are never written.
-    pub(crate) fn is_sparse(&self, at: usize) -> bool {
-        let place = self.variables().and_then(|(_, table)| table.columns[at].place.as_ref());
-        place.is_some_and(|place| !matches!(place, Place::Date(_) | Place::File))
-    }
-
-    /// Counts sparse variables without those labels. `before` has the counts before recoding.
-    pub(crate) fn recount_sparse(
-        &self,
-        rows: &ColumnBlock,
-        before: &[Counts],
-        done: &mut TransformedBlock,
-    ) {
-        for (at, before) in before.iter().enumerate().filter(|(at, _)| self.is_sparse(*at)) {
-            let filled = rows.columns[at].rows_where(&mut |_| true);
-            let released = |row: &&usize| done.released(self, rows, **row, at);
-            let kept =
-                filled.iter().filter(|row| released(row) == rows.text(**row, at)).count() as u64;
-            let gone = filled.iter().filter(|row| released(row).is_empty()).count() as u64;
-            let invalid = before.invalid.min(gone);
-            let removed = before.removed.min(gone - invalid);
-            let changed = filled.len() as u64 - kept - invalid - removed;
-            let empty = (rows.rows() - filled.len()) as u64;
-            done.counts[at] = Counts { kept, changed, removed, invalid, empty };
-        }
-    }
-
-    /// Whether a variable is the file's name, or a part of it.
-    pub(crate) fn is_from_file_name(&self, at: usize) -> bool {
-        self.variables().is_some_and(|(_, table)| match &table.columns[at].place {
-            Some(Place::Part { column, .. }) => {
-                table.position(column).is_some_and(|host| host < at && self.is_from_file_name(host))
-            }
-            place => *place == Some(Place::File),
-        })
-    }
-
-    /// Whether the released file has a column for this entry.
-    pub(crate) fn is_written(&self, at: usize) -> bool {
-        let has_column = |table: &Table| {
-            table.columns[at].place.is_none() || table.is_appended(&table.columns[at])
-        };
-        self.columns[at].released() && self.variables().is_none_or(|(_, table)| has_column(table))
-    }
-
-    /// Whether the cells of a column are put together from variables.
-    pub(crate) fn is_rewritten(&self, at: usize) -> bool {
-        self.variables().is_some_and(|(variables, _)| variables.shape.touched().contains(&at))
-    }
-
-    /// Whether such a column may get values that its type cannot hold, such as `90+`.
+    /// Whether a rewritten column may get values that its type cannot hold, such as `90+`.
     pub(crate) fn receives_text(&self, at: usize) -> bool {
-        let Some((_, table)) = self.variables() else { return false };
+        let Some(model) = self.model.as_ref().filter(|_| self.has_variables()) else {
+            return false;
+        };
+        let table = &model.table;
         let host = &table.columns[at];
         let gives_text = |(at, entry): (usize, &Column)| {
             let BoundColumn { fate, level, .. } = &self.columns[at];
@@ -224,55 +73,4 @@ impl Binding {
         matches!(host.notation, Some(Notation::Within(_)))
             || table.columns.iter().enumerate().any(gives_text)
     }
-
-    /// Gives the parts of a date the rule of their date, for the receipt and the report.
-    pub(crate) fn bind_date_parts(&mut self, study: &Study) {
-        let Some(TableModel { table, variables: Some(variables), extract, .. }) = &self.model
-        else {
-            return;
-        };
-        let withheld = extract.withheld().get(&table.file);
-        for (at, part) in table.columns.iter().enumerate() {
-            let Some(date) = table.date_with_part(part) else { continue };
-            let is_withheld = withheld.into_iter().flatten().any(|it| same_header(it, &part.name));
-            if part.remove || is_withheld || variables.ruled.contains(&at) {
-                continue;
-            }
-            let emptied = TableModel::emptied(&Site { study, kind: None, label: &part.name });
-            self.columns[at].rule = self.columns[date].rule;
-            self.columns[at].fate = match (&self.columns[date].fate, emptied) {
-                (Fate::Keep, _) => Fate::Keep,
-                // It has no cells of its own, so the transform never runs.
-                (&Fate::Apply { action, .. }, Fate::Apply { transform, .. }) => {
-                    Fate::Apply { action, output: Output::Same, transform }
-                }
-                _ => Fate::Drop,
-            };
-        }
-    }
-
-    fn variables(&self) -> Option<(&Variables, &Table)> {
-        let model = self.model.as_ref()?;
-        Some((model.variables.as_ref()?, &model.table))
-    }
-}
-
-/// The entries that the study's list leaves out, except items that a person has removed or given a
-/// class of data, which a grant may lack.
-fn unasked_entries(extract: &Extract, table: &Table) -> BTreeSet<usize> {
-    let unasked = table.columns.iter().enumerate().filter(|(_, entry)| {
-        let has_class = entry.data_class.as_ref().is_some_and(|own| !own.is_empty());
-        let is_guarded =
-            entry.place.is_some() && entry.is_confirmed() && (entry.remove || has_class);
-        !is_guarded && !extract.selection().has_column(&table.file, &entry.name)
-    });
-    unasked.map(|(at, _)| at).collect()
-}
-
-/// Whether a rule names a column, and changes it.
-fn has_own_rule(plan: &Plan, table: &Table, column: &Column) -> bool {
-    let rule = plan.rule_in_table(&table.file, &column.name, column.kind).map(|at| &plan.rules[at]);
-    rule.is_some_and(|rule| {
-        matches!(rule.matcher, Match::Column(_)) && rule.action.method().change != Change::Kept
-    })
 }

@@ -9,9 +9,9 @@ use medveil_deid_core::detect::{
 };
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
+use medveil_treatment::{BoundColumn, Fate};
 
 use crate::block::{ColumnBlock, TextRows};
-use crate::fate::{BoundColumn, Fate};
 
 /// Whether every cell of a column is searched for identifiers. That holds for kept columns that
 /// should have none. If a column of identifiers or free text is kept, the user has decided so.

@@ -143,7 +143,8 @@ def assess(
 class Checks:
     """The checks of a receipt. It is true if all of them hold.
 
-    `holds` is `None` if nothing is wrong, but only the version `repeated_by` can repeat the run.
+    `holds` is `None` if nothing is wrong, but the version `repeated_by` has left values unproved.
+    With raw data, `values` counts those that are proved, stated, unproved and contradicted.
     `draft` is true if the columns are not confirmed. A draft must not be shared, however intact.
     """
 
@@ -151,6 +152,7 @@ class Checks:
         self.holds: bool | None = answer["holds"]
         self.draft: bool = answer["draft"]
         self.checks: list[dict[str, Any]] = answer["checks"]
+        self.values: dict[str, int] | None = answer["values"]
         self.repeated_by: str | None = answer["repeated_by"]
 
     def __bool__(self) -> bool:
@@ -165,7 +167,7 @@ class Checks:
         if self.holds and self.draft:
             lines.append("intact, but a draft: its columns are not confirmed. Do not share it")
         if self.repeated_by:
-            lines.append(f"not repeated: verify the release with {self.repeated_by}, which made it")
+            lines.append(f"not all proved: verify the release with {self.repeated_by}, its maker")
         return "\n".join(lines)
 
 
@@ -186,12 +188,13 @@ def verify(
 ) -> Checks:
     """Checks the receipt of a release, a folder or its `receipt.json`, against its files.
 
-    With the raw data and the key, the whole run is repeated. The other arguments are those that
-    the run was given; `hierarchies` is the folder of its plan file.
+    With the raw data and the key, each released value is checked against its source. The other
+    arguments are those that the run was given; `hierarchies` is the folder of its plan file.
+    `earlier` is ignored, since the decisions say what the earlier releases required.
     """
     # Otherwise the checks would hold, although the raw data were never looked at.
     if (isinstance(raw, (list, tuple)) and not raw) != (key is None):
-        raise DataError("to repeat a run, both `raw` and `key` are needed")
+        raise DataError("to check the values, both `raw` and `key` are needed")
     path = os.fspath(release)
     options = {
         "receipt": os.path.join(path, "receipt.json") if os.path.isdir(path) else path,
@@ -199,7 +202,6 @@ def verify(
         "known": path_or_none(known),
         "patients": path_or_none(patients),
         "seed": seed,
-        "earlier": paths(earlier),
         "folder": path_or_none(hierarchies),
         "reading": reading(date_order, encoding, skip_rows, time_zone),
     }

@@ -261,7 +261,6 @@ def verify(
         "key": path_or_none(key),
         "known": path_or_none(known),
         "seed": seed,
-        "earlier": paths(earlier),
         "folder": path_or_none(hierarchies),
         "reading": reading(date_order),
     }

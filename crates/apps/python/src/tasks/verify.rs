@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid_core::receipt::{Receipt, repeats};
+use medveil_deid_core::receipt::Receipt;
 use medveil_run::key_file;
-use medveil_run::{self as dataset, Rerun, Verification};
+use medveil_run::{self as dataset, RawData, Verification};
 use medveil_table::ParquetDescription;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -25,7 +25,6 @@ pub(super) struct Verify {
     patients: Option<PathBuf>,
     seed: Option<String>,
     folder: Option<PathBuf>,
-    earlier: Vec<PathBuf>,
     reading: Reading,
 }
 
@@ -36,7 +35,7 @@ impl Verify {
     }
 
     /// What Spark's tasks need to repeat the run.
-    fn brief(receipt: &Receipt, rerun: &Rerun<'_>) -> Result<Brief, Fault> {
+    fn brief(receipt: &Receipt, raw: &RawData<'_>) -> Result<Brief, Fault> {
         let mut formats = receipt.files.iter().map(|file| ParquetDescription::parse(&file.format));
         if !formats.all(|format| format.by_value) {
             return Err(Fault::data(
@@ -44,7 +43,7 @@ impl Verify {
                  `medveil.verify`",
             ));
         }
-        let Rerun { key, seed, folder, .. } = *rerun;
+        let RawData { key, seed, folder, .. } = *raw;
         let (plan, study) = (receipt.plan().map_err(Fault::coded)?, receipt.study_of(key, seed));
         Brief::new(&plan, key, &study, seed, folder, receipt.output_leaf_key)
     }
@@ -57,31 +56,25 @@ impl Run for Verify {
         let patients = self.patients.as_deref();
         let key = key.map(|key| key_file::with_patients(key, patients)).transpose()?;
         let seed = self.seed.as_deref().map(seed).transpose()?;
-        let rerun = key.as_ref().map(|key| Rerun {
+        let raw = key.as_ref().map(|key| RawData {
             inputs: inputs.paths(),
             key,
             seed,
             folder: self.folder.as_deref(),
-            earlier: &self.earlier,
         });
         let job = self.reading.job(cancelled)?;
-        if let Some((cluster, rerun)) = inputs.cluster.as_ref().zip(rerun.as_ref()) {
+        if let Some((cluster, raw)) = inputs.cluster.as_ref().zip(raw.as_ref()) {
             let receipt = self.receipt()?;
-            // Workers cannot repeat another engine's run, so only the files are checked.
-            if !repeats(&receipt.engine) {
-                let mut result = dataset::verify(&self.receipt, None, &job)?;
-                result.repeated_by = Some(receipt.engine);
-                return Ok(answer(&result));
-            }
-            cluster.tell(Self::brief(&receipt, rerun)?);
+            cluster.tell(Self::brief(&receipt, raw)?);
         }
-        Ok(answer(&dataset::verify(&self.receipt, rerun.as_ref(), &job)?))
+        Ok(answer(&dataset::verify(&self.receipt, raw.as_ref(), &job)?))
     }
 }
 
 fn answer(result: &Verification) -> Value {
     json!({
         "holds": result.verdict(), "draft": result.draft, "checks": result.checks,
-        "repeated_by": result.repeated_by,
+        "values": result.values(),
+        "repeated_by": result.repeated_by(),
     })
 }

@@ -5,11 +5,11 @@ use std::time::Instant;
 
 use medveil_errors::message;
 use medveil_run::key_file;
-use medveil_run::{self as dataset, Check, Rerun, Verification};
+use medveil_run::{self as dataset, Check, RawData, ValueCounts, Verification};
 use serde::Serialize;
 use serde_json::json;
 
-use super::{extract_summary, job};
+use super::job;
 use crate::args::VerifyArgs;
 use crate::console::{Console, fit};
 use crate::failure::{Failure, JsonError};
@@ -17,7 +17,7 @@ use crate::resources::Resources;
 use crate::signals::interruptible;
 
 /// Checks a receipt, and prints the result. If a check does not hold, the exit code is 1. If
-/// only another version can repeat the run, it is 3.
+/// some values cannot be proved, it is 3.
 pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
     let start = Instant::now();
     let cancelled = interruptible();
@@ -28,19 +28,18 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
     let key = key.map(|key| super::known::beside(key, known, console)).transpose()?;
     let key = key.map(|key| key_file::with_patients(key, args.patients.as_deref()));
     let key = key.transpose().map_err(Failure::invalid)?;
-    let rerun = key.as_ref().map(|key| Rerun {
+    let raw = key.as_ref().map(|key| RawData {
         inputs: &args.raw,
         key,
         seed: args.seed.as_ref().map(|seed| seed.0),
         folder: args.hierarchies.as_deref(),
-        earlier: &args.earlier,
     });
-    let spinner = console.spinner(match rerun {
-        Some(_) => console.text("repeating the run", "正在重现运行"),
+    let spinner = console.spinner(match raw {
+        Some(_) => console.text("checking the release", "正在核验发布包"),
         None => console.text("checking the files", "正在核对文件"),
     });
     let job = job(&args.run, &cancelled, &progress);
-    let verified = dataset::verify(&args.file, rerun.as_ref(), &job);
+    let verified = dataset::verify(&args.file, raw.as_ref(), &job);
     spinner.finish_and_clear();
     let result = verified?;
     let verdict = verdict(&result);
@@ -52,29 +51,21 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
             .map(|check| JsonCheck { check, error: check.difference.as_ref().map(error) });
         let mut printed = json!({
             "holds": result.verdict(), "draft": result.draft, "checks": checks.collect::<Vec<_>>(),
-            "repeated_by": result.repeated_by, "resources": Resources::since(start),
+            "values": result.values(), "repeated_by": result.repeated_by(),
+            "resources": Resources::since(start),
         });
-        if let Some(conclusion) = &result.conclusion {
-            printed["conclusion"] = json!(conclusion);
-        }
         if let Err(failure) = &verdict {
             printed["error"] = json!(failure.to_json(console.language()));
         }
         console.json(&printed)?;
     } else {
-        if let Some(conclusion) = &result.conclusion {
-            extract_summary::grades(conclusion, console);
-            console.wrapped(conclusion.headline().in_language(console.language()));
-            extract_summary::findings(conclusion, console);
-            console.note("");
-        }
-        print(&result, rerun.is_some(), console)?;
+        print(&result, console)?;
     }
     verdict
 }
 
 /// Prints the checks that failed, or else what is proven. `--json` lists every check.
-fn print(result: &Verification, is_repeated: bool, console: &Console) -> Result<(), Failure> {
+fn print(result: &Verification, console: &Console) -> Result<(), Failure> {
     let is_terminal = std::io::stdout().is_terminal();
     for check in result.checks.iter().filter(|check| !check.holds) {
         let (mark, title) = (console.text("FAILED", "不成立"), check.title());
@@ -88,15 +79,15 @@ fn print(result: &Verification, is_repeated: bool, console: &Console) -> Result<
         (result.checks.len(), result.checks.iter().filter(|check| check.holds).count());
     let count = console
         .say(format!("{held} of {all} checks hold."), format!("{all} 项检查中有 {held} 项成立。"));
-    let meaning = match (result.holds(), is_repeated) {
+    let meaning = match (result.holds(), result.proof.is_some()) {
         (false, _) => "",
         (true, _) if result.draft => console.text(
             " The folder is intact, but a draft: its columns are not confirmed. Do not share it.",
             "文件夹完好，但只是草稿：各列尚未确认，请勿共享。",
         ),
         (true, true) => console.text(
-            " The release is exactly what its plan makes of the raw data.",
-            "发布包正是该方案处理原始数据的结果。",
+            " The release follows from the raw data, as its plan requires.",
+            "发布包符合方案，且可由原始数据得出。",
         ),
         (true, false) => console.text(
             " The release matches its receipt. To prove how it was made, its owner can add --raw \
@@ -104,7 +95,25 @@ fn print(result: &Verification, is_repeated: bool, console: &Console) -> Result<
             "发布包与回执一致。数据方可加上 --raw 和 --key，证明其生成过程。",
         ),
     };
-    console.paragraph(count + meaning, 0)
+    console.paragraph(count + meaning, 0)?;
+    result.values().map_or(Ok(()), |values| console.paragraph(describe(values, console), 0))
+}
+
+/// Says how many values are proved, and what is known of the others.
+fn describe(values: ValueCounts, console: &Console) -> String {
+    let ValueCounts { proved, stated, unproved, contradicted } = values;
+    let all = proved + stated + unproved + contradicted;
+    let mut text = console.say(
+        format!("{proved} of {all} values are proved."),
+        format!("{all} 个取值中有 {proved} 个已证明。"),
+    );
+    if stated > 0 {
+        text += &console.say(
+            format!(" For {stated}, the run's decisions give only bounds."),
+            format!("有 {stated} 个只能依据处理决定核对其范围。"),
+        );
+    }
+    text
 }
 
 #[derive(Serialize)]
@@ -116,15 +125,26 @@ struct JsonCheck<'a> {
 }
 
 fn verdict(result: &Verification) -> Result<(), Failure> {
-    match (result.verdict(), &result.repeated_by) {
-        (Some(true), _) => Ok(()),
-        (None, Some(engine)) => Err(Failure::Coded(
+    let (engine, unproved) = (&result.engine, result.values().map_or(0, |values| values.unproved));
+    match result.verdict() {
+        Some(true) => Ok(()),
+        None if result.lacks_withdrawals => Err(Failure::Coded(
+            3,
+            message!(
+                "study.record",
+                "nothing is wrong, but only the study's record shows who had withdrawn; put the \
+                 key's `.studies` folder beside it, and verify again",
+                "未发现问题，但只有研究记录能说明哪些患者已退出；\
+                 请将 `.studies` 文件夹放回密钥旁，再重新核验"
+            ),
+        )),
+        None => Err(Failure::Coded(
             3,
             message!(
                 "verify.other_version",
-                "the files match the receipt, but this program cannot repeat a run of {engine}; \
-                 verify the release with that version",
-                "文件与回执一致，但本程序无法重现 {engine} 的运行；请用该版本核验此发布包"
+                "nothing is wrong, but what {engine} has recorded leaves values unproved: \
+                 {unproved}; that version can verify them",
+                "未发现问题，但 {engine} 留下的记录不足以证明其中 {unproved} 个取值；可用该版本核验"
             ),
         )),
         _ => Err(Failure::refusal(message!(

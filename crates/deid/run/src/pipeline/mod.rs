@@ -13,7 +13,6 @@
 
 mod bound_plan;
 mod check;
-mod decisions;
 mod inputs;
 mod profile;
 mod receipt;
@@ -38,12 +37,11 @@ use crate::check::{CheckFindings, TableSamples};
 use crate::error::DatasetError;
 use crate::place::Place;
 use crate::request::{Request, RunOutcome};
-use crate::source::Sources;
+use crate::source::{Source, Sources};
 use crate::study_record::StudyRecord;
 use crate::table_cache::TableCache;
 
-/// Writes the released files into `folder`, and returns their receipt and report. This is the part
-/// of a run that `verify` repeats.
+/// Writes the released files into `folder`, and returns their receipt and report.
 pub(crate) fn run(
     request: &Request<'_>,
     sources: &mut Sources,
@@ -111,6 +109,20 @@ fn write<'a>(
     folder: &'a Path,
 ) -> Result<Release<'a>, DatasetError> {
     Release::write(Recoding::new(BoundPlan::new(schema)?, rehearse)?, least_class, folder)
+}
+
+/// Runs only the stages that read, and gives `work` the sources with a study that knows their
+/// patients. Tables wait in the folder `scratch`.
+pub(crate) fn read<T>(
+    request: &Request<'_>,
+    sources: &mut Sources,
+    scratch: &Path,
+    job: &Job<'_>,
+    work: impl FnOnce(&Request<'_>, &[Source]) -> Result<T, DatasetError>,
+) -> Result<T, DatasetError> {
+    let inputs = Inputs::new(request, sources, None, job)?.storing_tables_in(scratch)?;
+    let schema = Schema::new(Profile::new(inputs, Purpose::Release)?)?;
+    work(&schema.request(), &schema.sources.files)
 }
 
 /// Runs the stages only as far as the checked schema.

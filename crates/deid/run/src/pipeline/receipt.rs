@@ -5,11 +5,11 @@ use medveil_deid_core::receipt::{Draft, FileReceipt};
 use serde_json::Value;
 
 use super::check::Check;
-use super::decisions;
 use crate::error::DatasetError;
 use crate::request::{Figures, Released, RunOutcome};
 use crate::study_record::StudyRecord;
-use crate::{dictionary, layouts, registered, residual, stage};
+use crate::terms::checkpoint_mask;
+use crate::{decisions, dictionary, layouts, registered, residual, stage, verify};
 
 pub(super) fn seal(
     check: Check<'_>,
@@ -23,10 +23,8 @@ pub(super) fn seal(
         let entries = assessments.iter().map(|(name, found)| (name.clone(), figures(found)));
         Value::Object(entries.collect())
     };
-    let release: String =
-        request.output_leaf_key.iter().map(|byte| format!("{byte:02x}")).collect();
     let published = |file: &FileReceipt| {
-        let mask = request.study.prf(&["input-checkpoints", &release, &file.path]);
+        let mask = checkpoint_mask(request.study, &request.output_leaf_key, &file.path);
         file.leaving(&mask, request.study.suite())
     };
     let mut utility = by_file(&|found| utility_of_changes(found.leaving()));
@@ -60,6 +58,7 @@ pub(super) fn seal(
     });
     searched?;
     decisions::write(&check.decisions, request.study, folder)?;
+    verify::check_if_asked(request, sources, (folder, &files, &check.decisions.root), job)?;
     synced.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;
     let (risk, utility) = (by_file(&Assessment::risk_json), by_file(&Assessment::utility_json));
     let released = Released {

@@ -9,7 +9,7 @@ use medveil_deid_core::action::PseudonymSpaces;
 use medveil_deid_core::assess::{Assessment, Measurement, required_class};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
-use medveil_deid_core::plan::{Knows, Privacy};
+use medveil_deid_core::plan::{Knows, Plan, Privacy};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::message;
 use medveil_report::{FileReport, Warning};
@@ -18,7 +18,6 @@ use medveil_table::{LocalRecoding, Protection, TableContext, TableOutcome};
 use medveil_words::Words;
 
 use super::bound_plan::BoundPlan;
-use super::decisions;
 use super::recoding::{Recoding, recodes_formats};
 use super::schema::Schema;
 use crate::account::Account;
@@ -34,14 +33,15 @@ use crate::losses::Loss;
 use crate::needs::notices;
 use crate::note_files::RevealingNotes;
 use crate::place::Place;
-use crate::records::{SourceChanges, SourceTask};
+use crate::recoding::RecodedPatients;
+use crate::records::{FormatPatients, SourceChanges, SourceTask};
 use crate::request::Request;
 use crate::review::FileReviewer;
 use crate::source::Source;
 use crate::succession::Succession;
 use crate::terms::FileTerms;
 use crate::visits::Labels;
-use crate::{cleaned_texts, intake, measurement, notes, tables};
+use crate::{cleaned_texts, decisions, intake, measurement, notes, tables};
 
 /// The written files, and what was counted while they were written.
 pub(super) struct Release<'a> {
@@ -103,7 +103,7 @@ impl<'a> Release<'a> {
             let stored = schema.sources.files.iter().flat_map(|source| &source.stored);
             stored.for_each(|table| table.free_when_written());
         }
-        let recorder = decisions::recorder(&recoding, folder)?;
+        let recorder = decisions::recorder(request, &recoding.succession, folder, schema.job)?;
         let mut writer = ReleaseWriter::new(recoding, recorder, least_class, folder);
         for at in writer.recoding.bound.tables.order() {
             let (mut report, mut receipt) = writer.write(at)?;
@@ -297,13 +297,16 @@ impl<'a> ReleaseWriter<'a> {
         }
         let counted = self.tracking == PatientTracking::CountRecords;
         let least_class = self.least_class;
-        let beside = TableContext { counted, least_class, ..bound.tables.beside(at, source) };
+        let recorder = Some(&self.recorder);
+        let beside =
+            TableContext { counted, least_class, recorder, ..bound.tables.beside(at, source) };
         let protection = Protection {
             generalisation: local.as_mut().and_then(|all| all.take(&source.name)),
             ties: (self.tracking == PatientTracking::FollowPatients)
                 .then_some(&bound.earlier.ties[..]),
         };
         let mut outcome = tables::release(request, source, &terms, beside, protection, place, job)?;
+        self.recorder.end_file(&source.name, &decisions::of_table(&outcome));
         check_pseudonyms(&mut self.pseudonyms, source, &outcome)?;
         self.joins.observe(&schema.findings, &source.name, &outcome, request.study);
         bound.tables.shared.leave_out(take(&mut outcome.left_out));
@@ -412,33 +415,21 @@ impl<'a> ReleaseWriter<'a> {
         let mut assessments: Vec<_> = reports.iter().filter_map(assessed).collect();
         formats.add_warnings(&mut reports);
         let mut others = formats.finish();
-        for (name, patients) in &mut others {
-            let is_blank = of_formats.get(name).is_some_and(|recoded| recoded.is_blank);
-            if is_blank && patients.assessment.identified.is_empty() {
-                // Like a table without quasi-identifiers, these patients form no classes.
-                patients.assessment.after = None;
-            }
-            if patients.assessment.records > 0 {
-                let report = patients.report(request.plan);
-                let assessment = report.assessment.clone();
-                if !flattened.has_formats() {
-                    measurement::add_format(&mut measurement, &report, request.plan);
-                }
-                assessments.extend(assessment.map(|found| (patients.name.to_owned(), found)));
-                reports.push(report);
-            }
-        }
+        let measured = (!flattened.has_formats()).then_some(&mut measurement);
+        add_patients(
+            request.plan,
+            (&mut others, &of_formats),
+            measured,
+            &mut reports,
+            &mut assessments,
+        );
         succession.count_former_patients(&mut reports);
         details.unused_rules = idle_rules(request.plan, Vec::from_iter(columns), &others);
         details.unused_rules.retain(|rule| !used_rules.contains(rule));
+        let (sources, recorder) = (&schema.sources.files, self.recorder);
+        let decisions = decisions::finish(recorder, sources, local.as_ref(), &succession, folder)?;
         Ok(Release {
-            decisions: decisions::finish(
-                self.recorder,
-                schema,
-                local.as_ref(),
-                &succession,
-                folder,
-            )?,
+            decisions,
             formats_exceed_limit: (tables_meet_limit || is_overruled)
                 && measurement.excess().is_some(),
             schema,
@@ -454,6 +445,33 @@ impl<'a> ReleaseWriter<'a> {
             succession,
             unrehearsed_target,
         })
+    }
+}
+
+/// Reports on the patients of the formats that are no tables. They join the `measurement` unless
+/// their rows have done so.
+fn add_patients(
+    plan: &Plan,
+    (others, of_formats): (&mut BTreeMap<&str, FormatPatients>, &BTreeMap<&str, RecodedPatients>),
+    mut measurement: Option<&mut Measurement>,
+    reports: &mut Vec<FileReport>,
+    assessments: &mut Vec<(String, Assessment)>,
+) {
+    for (name, patients) in others {
+        let is_blank = of_formats.get(name).is_some_and(|recoded| recoded.is_blank);
+        if is_blank && patients.assessment.identified.is_empty() {
+            // Like a table without quasi-identifiers, these patients form no classes.
+            patients.assessment.after = None;
+        }
+        if patients.assessment.records > 0 {
+            let report = patients.report(plan);
+            let assessment = report.assessment.clone();
+            if let Some(measurement) = &mut measurement {
+                measurement::add_format(measurement, &report, plan);
+            }
+            assessments.extend(assessment.map(|found| (patients.name.to_owned(), found)));
+            reports.push(report);
+        }
     }
 }
 

@@ -385,6 +385,21 @@ pub fn released(path: &Path, described: &str) -> Result<Source, SourceError> {
     single(path, sources.files).map(crate::studies::layout::in_receipt_order)
 }
 
+/// A file of a release, read in the format of its source.
+pub(crate) fn released_like(path: &Path, source: &Source) -> Result<Source, SourceError> {
+    let path = &*paths::literal(path);
+    if source.parquet.is_some() || path.is_dir() {
+        return released_by_value(path).map_err(|error| read_error(path, error));
+    }
+    let sources = match source.format {
+        Format::Csv | Format::Parquet => {
+            intake::list(&[path.to_owned()], Scope::Exact)?.strict()?
+        }
+        format => intake::released(path, format)?,
+    };
+    Ok(Source { format: source.format, ..single(path, sources.files)? })
+}
+
 /// A released Parquet table: one file, or a folder of parts.
 fn released_by_value(path: &Path) -> std::io::Result<Source> {
     let files = match path.is_dir() {

@@ -63,7 +63,7 @@ use self::history::StoredDelivery;
 pub use self::history::{Delivery, StudyHistory};
 use self::loading::stored_record;
 use self::record::StoredRecord;
-pub(crate) use self::register::for_repetition;
+pub(crate) use self::register::for_check;
 use self::register::{StartingState, is_authentic};
 use self::schema::{FollowedChoices, RecordFollower};
 use crate::check::{CheckFindings, TableSamples};

@@ -81,7 +81,7 @@ impl StartingState {
         RegisterId { id: self.register.id(), has_labels: self.has_labels, has_risk: self.has_risk }
     }
 
-    /// Notes in a receipt's entries which register a repeated run needs, if any.
+    /// Notes in a receipt's entries the number of the delivery, and whom it has left out.
     pub(super) fn add_to_receipt(&self, request: &Request<'_>, utility: &mut Value, first: &str) {
         let study = request.study;
         // The shifts of groups depend on who was delivered before.
@@ -89,9 +89,6 @@ impl StartingState {
         if self.has_labels || self.has_risk || has_groups && self.deliveries > 0 {
             let entry = json!({ "number": self.deliveries + 1, "follows": self.register.id() });
             utility[first][DELIVERY] = entry;
-        } else if request.plan.needs().max_waiting().is_some() {
-            // Patients wait only in a delivery, so even the first must be repeated as one.
-            utility[first][DELIVERY] = json!({ "number": 1 });
         }
         if let Some(exclusion) = study.refusers().exclusion() {
             utility[first][EXCLUDES] = Sealed::new(study, exclusion).id().into();
@@ -132,34 +129,16 @@ pub(super) fn neighbours(out: &Path) -> impl Iterator<Item = PathBuf> {
     entries.into_iter().flatten().flatten().map(|entry| entry.path())
 }
 
-/// The study for repeating the release in `folder`, with the register that it has followed. If the
-/// record beside the key lacks that, the release's own labels stand in, and the result has `false`.
-pub(crate) fn for_repetition(
-    study: Study,
-    (folder, receipt): (&Path, &Receipt),
-    key: &MasterKey,
-    job: &Job<'_>,
-) -> (Study, bool) {
-    let file = key.file().and_then(|path| RecordFile::new(path, key, &receipt.study));
-    let read = |id: &str| file.as_ref()?.read_register(id);
+/// The study for checking a release, with the patients who had withdrawn by then. The result has
+/// `false` if there were some, and the record beside the key lacks them.
+pub(crate) fn for_check(study: Study, receipt: &Receipt, key: &MasterKey) -> (Study, bool) {
     let first = receipt.files.first().map(|file| &receipt.utility[&file.path]);
-    let exclusion =
-        first.and_then(|first| first[EXCLUDES].as_str()).map(|id| read(id)?.open(&study));
-    let has_exclusion = !matches!(exclusion, Some(None));
-    let study = study.without(exclusion.flatten().map(Refusers::new).unwrap_or_default());
-
-    let delivery = entry(receipt);
-    let Some(id) = delivery["follows"].as_str() else {
-        let empty_register = delivery.is_object().then(Sealed::default);
-        return (study.with_register(empty_register), has_exclusion);
-    };
-    if let Some(register) = read(id) {
-        return (study.with_register(Some(register)), has_exclusion);
+    let Some(id) = first.and_then(|first| first[EXCLUDES].as_str()) else { return (study, true) };
+    let file = key.file().and_then(|path| RecordFile::new(path, key, &receipt.study));
+    match file.and_then(|file| file.read_register(id)?.open(&study)) {
+        Some(exclusion) => (study.without(Refusers::new(exclusion)), true),
+        None => (study, false),
     }
-    let mut register = Register::default();
-    register.import(&earlier::read(folder, receipt, job), class_size(receipt));
-    let register = Sealed::new(&study, &register);
-    (study.with_register(Some(register)), false)
 }
 
 /// Adds the releases in `folders` that the register lacks. Returns how many they are, and the
@@ -220,7 +199,7 @@ pub(super) fn excludes(receipt: Receipt) -> bool {
     receipt.files.first().is_some_and(|file| receipt.utility[&file.path][EXCLUDES].is_string())
 }
 
-/// The patients whom a finished run has left out, as its repetition needs them.
+/// The patients whom a finished run has left out, as its check needs them.
 pub(super) fn exclusion(request: &Request<'_>) -> Sealed {
     let register = request.study.delivery_terms().register();
     let exclusion = Some(register.withdrawals.exclusion()).filter(|it| !it.is_empty());

@@ -13,7 +13,7 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::MasterKey;
 use medveil_report::{Verdict, Warning};
-use medveil_run::{self as dataset, DatasetError, Question, Released, Rerun, Run, RunOptions};
+use medveil_run::{self as dataset, DatasetError, Question, RawData, Released, Run, RunOptions};
 use medveil_schema::Schema;
 
 use crate::common::runs::job;
@@ -137,9 +137,9 @@ impl Extract {
 
     fn verifies(&self) -> bool {
         let (inputs, key) = (&[self.path("in")], &MasterKey::from_bytes(KEY));
-        let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
+        let raw = RawData { inputs, key, seed: None, folder: None };
         let (receipt, never) = (self.path("out/receipt.json"), AtomicBool::new(false));
-        dataset::verify(&receipt, Some(&rerun), &job(&never)).expect("a readable receipt").holds()
+        dataset::verify(&receipt, Some(&raw), &job(&never)).expect("a readable receipt").holds()
     }
 
     /// The cells of a column, sorted.

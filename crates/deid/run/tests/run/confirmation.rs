@@ -14,7 +14,7 @@ use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::MasterKey;
 use medveil_report::Warning;
 use medveil_run::sheet::{Aspect, Choice, Edit, Patient, Sheet, SheetError, Status, Values};
-use medveil_run::{DatasetError, Released, Rerun, Run, RunOptions, key_file};
+use medveil_run::{DatasetError, RawData, Released, Run, RunOptions, key_file};
 use medveil_schema::Schema;
 
 use crate::common::runs::job;
@@ -212,9 +212,9 @@ fn new_and_changed_columns_and_tables_are_withheld_and_named() {
     assert!(["score", "arm"].iter().all(|header| source.released("patients", header).is_empty()));
     assert!(!source.path("out/labs.csv").exists());
     let (inputs, key) = (&[source.path("in")], &key_file::read(&source.path("key")).unwrap());
-    let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
+    let raw = RawData { inputs, key, seed: None, folder: None };
     let (receipt, never) = (source.path("out/receipt.json"), AtomicBool::new(false));
-    assert!(medveil_run::verify(&receipt, Some(&rerun), &job(&never)).unwrap().holds());
+    assert!(medveil_run::verify(&receipt, Some(&raw), &job(&never)).unwrap().holds());
     assert_eq!(source.sheet().entry("patients.score").unwrap().status, Status::Changed);
 
     source.answer(|edit| edit.confirm("patients.arm", &[choice("keep")])).unwrap();

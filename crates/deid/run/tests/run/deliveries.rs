@@ -8,7 +8,7 @@ use medveil_deid_core::delivery::{Exports, Labels};
 use medveil_deid_core::detect::Language;
 use medveil_report::{Verdict, Warning};
 use medveil_run::{
-    Delivery, Released, Rerun, Run, RunOptions, SideFile, StudyHistory, deidentify,
+    Delivery, RawData, Released, Run, RunOptions, SideFile, StudyHistory, deidentify,
     deidentify_and_approve, deliver_trial, key_file, trial_delivery, verify,
 };
 use medveil_table::Job;
@@ -101,9 +101,9 @@ impl Hospital {
     pub(crate) fn prove_with_record(&self, name: &str) {
         let key = &key_file::read(&self.path("key")).unwrap();
         let inputs = &[self.path(&format!("{name}.in"))];
-        let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
+        let raw = RawData { inputs, key, seed: None, folder: None };
         let receipt = self.path(name).join("receipt.json");
-        let found = verify(&receipt, Some(&rerun), &runs::job(&AtomicBool::new(false))).unwrap();
+        let found = verify(&receipt, Some(&raw), &runs::job(&AtomicBool::new(false))).unwrap();
         assert!(found.holds(), "{found:?}");
         assert!(found.checks.iter().any(|check| check.what.contains("the recoding is")));
     }

@@ -11,7 +11,7 @@ use medveil_deid_core::detect::{Language, Options};
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::{MasterKey, Study};
-use medveil_run::{self as dataset, DatasetError, Released, Request, Rerun};
+use medveil_run::{self as dataset, DatasetError, RawData, Released, Request};
 use medveil_schema::Schema;
 use medveil_table::{Hints, Job};
 
@@ -61,8 +61,8 @@ impl Folder {
         };
         let out = self.0.path().join("out");
         let released = dataset::deidentify(&request, &out, true, &job())?;
-        let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
-        let verified = dataset::verify(&out.join("receipt.json"), Some(&rerun), &job())?;
+        let raw = RawData { inputs, key, seed: None, folder: None };
+        let verified = dataset::verify(&out.join("receipt.json"), Some(&raw), &job())?;
         assert!(verified.holds(), "{verified:?}");
         Ok(released)
     }

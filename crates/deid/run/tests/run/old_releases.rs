@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::study::MasterKey;
-use medveil_run::{Rerun, Verification, verify};
+use medveil_run::{RawData, Verification, verify};
 
 use crate::common::runs;
 
@@ -39,14 +39,8 @@ fn checked(folder: &Path, key: Option<[u8; 32]>) -> Verification {
     let job = runs::job(&cancelled);
     let key = key.map(MasterKey::from_bytes);
     let inputs = [folder.join("raw")];
-    let rerun = key.as_ref().map(|key| Rerun {
-        inputs: &inputs,
-        key,
-        seed: None,
-        folder: None,
-        earlier: &[],
-    });
-    verify(&folder.join("release/receipt.json"), rerun.as_ref(), &job).unwrap()
+    let raw = key.as_ref().map(|key| RawData { inputs: &inputs, key, seed: None, folder: None });
+    verify(&folder.join("release/receipt.json"), raw.as_ref(), &job).unwrap()
 }
 
 fn faults(found: &Verification) -> Vec<&str> {
@@ -69,7 +63,7 @@ fn an_old_receipt_reads_and_holds_for_its_release() {
 fn with_key_and_raw_data_all_that_depends_on_no_rule_is_checked() {
     let found = checked(&old(), Some(KEY));
     assert_eq!((faults(&found), found.verdict()), (vec![], None));
-    assert_eq!(found.repeated_by.as_deref(), Some("medveil 0.1.0"));
+    assert_eq!(found.repeated_by(), Some("medveil 0.1.0"));
     let raw = found
         .checks
         .iter()

@@ -12,7 +12,6 @@ use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::study::{Handover, MasterKey, Study};
 use medveil_report::{Conclusion, NextStep, Verdict};
-use medveil_run::{Rerun, verify};
 use medveil_schema::{KnownAs, Schema};
 
 use crate::common::runs;
@@ -326,18 +325,6 @@ fn a_public_release_links_no_patients_to_each_other() {
 fn the_number_of_a_contact_is_not_proposed_as_the_patients_own() {
     let report = Release::of_tables("research-cohort", contacts()).text("out/report.json");
     assert!(!report.contains("several-numbers"));
-}
-
-#[test]
-fn a_repeated_run_measures_the_same_risk() {
-    let release = Release::new("gbt-37964-controlled");
-    let (key, inputs) = (MasterKey::from_bytes(runs::KEY), [release.home.path().join("raw")]);
-    let rerun = Rerun { inputs: &inputs, key: &key, seed: None, folder: None, earlier: &[] };
-    let (receipt, cancelled) =
-        (release.home.path().join("out/receipt.json"), AtomicBool::new(false));
-    let verification = verify(&receipt, Some(&rerun), &runs::job(&cancelled)).unwrap();
-    assert!(verification.holds());
-    assert_eq!(verification.conclusion, Some(release.conclusion));
 }
 
 /// Events with a term and one of its wordings, in quotes as R writes them. One wording is rare.

@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_errors::Coded as _;
 use medveil_report::Warning;
-use medveil_run::{DatasetError, Released, Rerun, RunOptions, StudyHistory, key_file, verify};
+use medveil_run::{DatasetError, RawData, Released, RunOptions, StudyHistory, key_file, verify};
 
 use crate::common::runs;
 use crate::deliveries::{birth, demographics, export, sex, table};
@@ -59,9 +59,9 @@ impl Hospital {
     pub(crate) fn verifies(&self, name: &str) -> bool {
         let key = &key_file::read(&self.path("key")).unwrap();
         let inputs = &[self.path(&format!("{name}.in"))];
-        let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
+        let raw = RawData { inputs, key, seed: None, folder: None };
         let receipt = self.path(name).join("receipt.json");
-        verify(&receipt, Some(&rerun), &runs::job(&AtomicBool::new(false))).unwrap().holds()
+        verify(&receipt, Some(&raw), &runs::job(&AtomicBool::new(false))).unwrap().holds()
     }
 }
 

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use medveil_columns::{SpillStore, StoredBytes};
 use medveil_deid_core::action::Refusal;
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::job::Counts;
+use medveil_deid_core::spans::CleanedText;
 
 use super::new_column::NewColumn;
 
@@ -17,7 +17,10 @@ pub(crate) struct ActionResult {
     pub(crate) column: NewColumn,
     /// The rows whose records the action drops.
     pub(crate) dropped: Vec<usize>,
-    pub(crate) counts: Counts,
+    /// The number of values that it could not read.
+    pub(crate) invalid: u64,
+    /// The spans that it has replaced, by row.
+    pub(crate) cleaned: Vec<(usize, Vec<CleanedText>)>,
     /// The first value that the action could not read, with its row in the block.
     pub(crate) refused: Option<(Refusal, usize)>,
     /// The first such value that stops the run. The rest of the result is then incomplete.
@@ -55,15 +58,17 @@ impl ActionCache {
         // Nobody waits for the lock: a pass gives each block to one thread.
         let mut results = self.results.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(stored) = results.get(&column) {
-            let (column, dropped, counts) = borsh::from_slice(&self.store.get(&stored.bytes)?)?;
+            let (column, dropped, invalid, cleaned) =
+                borsh::from_slice(&self.store.get(&stored.bytes)?)?;
             let refused = stored.refused;
-            return Ok(ActionResult { column, dropped, counts, refused, failure: None });
+            return Ok(ActionResult { column, dropped, invalid, cleaned, refused, failure: None });
         }
         let result = compute();
         if result.failure.is_none() && !self.is_last_pass.load(Ordering::Relaxed) {
-            let bytes = borsh::to_vec(&(&result.column, &result.dropped, result.counts))
-                .and_then(|bytes| self.store.put(bytes))
-                .map_err(|error| TableError::new(Trouble::Write(error)))?;
+            let bytes =
+                borsh::to_vec(&(&result.column, &result.dropped, result.invalid, &result.cleaned))
+                    .and_then(|bytes| self.store.put(bytes))
+                    .map_err(|error| TableError::new(Trouble::Write(error)))?;
             results.insert(column, Box::new(StoredResult { bytes, refused: result.refused }));
         }
         Ok(result)

@@ -157,6 +157,11 @@ impl StoredTable {
         Ok(columns)
     }
 
+    /// The number of its records, once a pass has read the whole file.
+    pub fn known_records(&self) -> Option<u64> {
+        self.is_complete().then(|| self.records())
+    }
+
     /// The number of stored records.
     pub(crate) fn records(&self) -> u64 {
         self.blocks().unwrap_or_default().iter().map(|block| block.records).sum()

@@ -14,11 +14,11 @@ use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::Job;
 use medveil_scratch::Content;
+use medveil_treatment::TableSpelling;
 
 use super::format::{Csv, CsvInput};
 use super::heading::TableHeading;
 use super::open::HEAD;
-use crate::reading::TableSpelling;
 
 /// Like [`Csv`], for one file that is read several times. It holds patient data.
 #[derive(Default)]

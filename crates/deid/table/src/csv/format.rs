@@ -18,6 +18,7 @@ use medveil_scratch::Content;
 use super::cached::CachedInput;
 use super::reader::CsvReader;
 use super::{look, open, recode, run};
+use crate::checked::TreatedTable;
 use crate::format::{TableFormat, Written, reader_methods};
 use crate::generalise::Generalisation;
 use crate::linkage;
@@ -126,6 +127,16 @@ impl<T: CsvInput> TableFormat for T {
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError> {
         run::deidentify(self.input(input)?, size, output, terms, protection, job)
+    }
+
+    fn treat(
+        &self,
+        input: File,
+        size: u64,
+        terms: &Terms<'_>,
+        job: &Job<'_>,
+    ) -> Result<TreatedTable, TableError> {
+        run::treat(self.input(input)?, size, terms, job)
     }
 
     fn hash(

@@ -32,8 +32,7 @@ pub(super) fn check(
             Notice::Formula,
             rows.origin.first + *row as u64,
         );
-        let cells: Vec<_> = formulas.iter().map(|(row, text)| (*row, Some(&**text))).collect();
-        done.amend(at, &cells);
+        done.overwrite(rows, at, formulas.into_iter().map(|(row, text)| (row, text.into())));
     }
 }
 

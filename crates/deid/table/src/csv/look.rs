@@ -13,11 +13,11 @@ use medveil_deid_core::kind::Class;
 use medveil_deid_core::merkle::Builder;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, pipeline};
+use medveil_treatment::{SUBJECT_KINDS, find_subject};
 
 use super::cached::CsvContent;
 use super::open::{OpenCsv, open};
 use super::run::leaves_of;
-use crate::bind::{SUBJECT_KINDS, find_subject};
 use crate::column_kinds::TableHead;
 use crate::memo::memoised;
 

@@ -17,13 +17,13 @@ use medveil_deid_core::csv::encoding::{
 };
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
+use medveil_treatment::TableSpelling;
 
 use super::are_column_names;
 use super::cached::{CachedFindings, CsvContent};
 use super::heading::{self, TableHeading};
 use super::sieve::{RowFilter, TAIL};
 use crate::memo::memoised;
-use crate::reading::TableSpelling;
 
 /// The number of bytes that are read before a run starts. It is fixed, so that the settings of a
 /// run do not change what is detected.
@@ -85,7 +85,8 @@ impl<R: Read> OpenCsv<R> {
             Some(raw) => memoised(self.learnt.as_ref().map(|learnt| &learnt.spelling), || {
                 let block = Block::parse(raw, &self.dialect, Some(columns));
                 block.map(|block| {
-                    TableSpelling::of(&block, columns, self.dialect.delimiter, declared)
+                    let cells = (0..columns).map(|at| block.column(at));
+                    TableSpelling::of(cells, self.dialect.delimiter, declared)
                 })
             })?,
             None => TableSpelling::of_types(columns, declared),

@@ -11,13 +11,13 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::search::Recoding;
 use medveil_deid_core::{cell, pipeline};
+use medveil_treatment::is_rounded;
 use sha2::{Digest, Sha256};
 
 use super::cached::CsvContent;
 use super::formulas::has_sign;
 use super::open::{OpenCsv, open};
 use super::run::write_error;
-use crate::adapters::is_rounded;
 use crate::execute::is_empty;
 use crate::recode::{
     CodedBlock, Counted, Recoded, RoleIndices, Roles, TupleCollector, encode, is_suppressed, labels,

@@ -21,6 +21,7 @@ use super::reader::CsvReader;
 use super::records::RecordWriter;
 use crate::bind::Binding;
 use crate::block::{BlockOrigin, ColumnBlock, StoredTable};
+use crate::checked::TreatedTable;
 use crate::generalise::Generalisation;
 use crate::outcome::{Protection, TableOutcome};
 use crate::pass::BoundTable;
@@ -59,8 +60,26 @@ pub(super) fn bind<R: Read>(
 ) -> Result<Binding, TableError> {
     let mut binding = column_kinds::bind(&*opened, terms)?;
     let delimiter = opened.dialect.delimiter;
-    opened.reading()?.following(&binding, delimiter).wrap_actions(&mut binding, terms)?;
+    opened.reading()?.following(&binding, delimiter).wrap_actions(&mut binding, terms.study)?;
     Ok(binding)
+}
+
+/// What the plan requires of a CSV file of `size` bytes.
+pub(super) fn treat(
+    input: impl CsvContent,
+    size: u64,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+) -> Result<TreatedTable, TableError> {
+    let mut opened = open(input, &Job { hints: job.hints.with(terms.plan), ..*job })?;
+    let mut treatment = column_kinds::treat(&opened, terms)?;
+    let delimiter = opened.dialect.delimiter;
+    opened.reading()?.following(&treatment, delimiter).wrap_actions(&mut treatment, terms.study)?;
+    Ok(TreatedTable { treatment, order: order(terms, size) })
+}
+
+fn order(terms: &Terms<'_>, size: u64) -> Option<Order> {
+    terms.plan.shuffles().then(|| Order::new(&terms.keys.noise, size))
 }
 
 /// Describes a table by its first records.
@@ -100,7 +119,7 @@ pub(super) fn deidentify(
         generalisation.chosen.mark(&mut binding);
     }
     let spec = binding.spec(utility_stride(&opened, size));
-    let order = plan.shuffles().then(|| Order::new(&keys.noise, size));
+    let order = order(terms, size);
     let mut outgoing = Outgoing::new(output, study.suite());
     if order.is_some() {
         // The output is about as long as the input.
@@ -115,7 +134,7 @@ pub(super) fn deidentify(
     let chosen = generalisation.as_ref().map(|found| &found.chosen);
     let (executor, assessor) = BlockExecutor::new(terms, &binding, (chosen, ties), spec, order);
     let header_leaf = opened.header.as_ref().map(|header| leaf(&keys.input_leaves, header));
-    let mut totals = executor.totals(assessor, header_leaf, beside.scratch);
+    let mut totals = executor.totals(assessor, header_leaf, beside);
     let (names, stored) = (opened.names.clone(), terms.stored_for(job));
     let codec = CsvCodec { executor, dialect, names, stored, line_end: line_end(&opened)? };
     totals.release(

@@ -9,13 +9,13 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::recoded::Category;
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
 use medveil_schema::{ColumnRoles, Role as SourceRole, Table};
+use medveil_treatment::labels::{
+    MOST_DRIFT, NO_DATE, band, describes_visit, family_of_kind, icd9, is_public_content,
+    minorities, rank, stay,
+};
 
-use super::bands::minorities;
 use super::observe::Role as ObservedColumn;
-use super::scale::{DATES, LabelForm, band};
-use super::timeline::MOST_DRIFT;
-use super::{dates, icd9, lists, stay};
-use crate::bind;
+use super::scale::{DATES, LabelForm};
 
 /// Decides whether local recoding can have produced the cells of a record.
 ///
@@ -104,10 +104,10 @@ impl<'a> LabelCheck<'a> {
         let is_also_known = |at: usize| match (columns[at].1, assumed) {
             _ if is_demographic(at) => true,
             (kind, Knowledge::OneVisit) => {
-                kind == Some(Kind::Amount) || bind::describes_visit(&roles[at], kind)
+                kind == Some(Kind::Amount) || describes_visit(&roles[at], kind)
             }
             (kind, Knowledge::Everything) => {
-                bind::is_public_content(kind, change(at).unwrap_or(Change::Kept))
+                is_public_content(kind, change(at).unwrap_or(Change::Kept))
             }
             _ => false,
         };
@@ -199,12 +199,12 @@ impl<'a> LabelCheck<'a> {
             Some(_) if self.echoes_stay(at, values, labels) => true,
             Some(CheckedRole::Echo) => false,
             Some(CheckedRole::Shifted | CheckedRole::Discharge | CheckedRole::Detail)
-                if column.is_required && label.starts_with(dates::PLACEHOLDER) =>
+                if column.is_required && label.starts_with(NO_DATE) =>
             {
                 true
             }
             Some(CheckedRole::Shifted) => label.is_empty(),
-            Some(CheckedRole::Rank) => column.is_rank && lists::rank(label).is_some(),
+            Some(CheckedRole::Rank) => column.is_rank && rank(label).is_some(),
             Some(CheckedRole::Detail) => is_missing(label),
             Some(CheckedRole::Attribute) => {
                 // A name carries the label of its code.
@@ -276,7 +276,7 @@ impl CheckedColumn<'_> {
     }
 
     fn is_blank(&self, label: &str) -> bool {
-        let is_filler = [SUPPRESSED, "0"].contains(&label) || label.starts_with(dates::PLACEHOLDER);
+        let is_filler = [SUPPRESSED, "0"].contains(&label) || label.starts_with(NO_DATE);
         label.is_empty() || self.is_required && is_filler
     }
 
@@ -343,7 +343,7 @@ fn covers(outer: (u8, u8), inner: (u8, u8)) -> bool {
 
 /// Columns of one family may repeat each other.
 fn family(kind: Option<Kind>) -> Option<Kind> {
-    super::companions::family_of_kind(kind?)
+    family_of_kind(kind?)
 }
 
 /// Whether a column is a quasi-identifier, or repeats one that the plan names.

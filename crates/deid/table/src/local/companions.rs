@@ -3,6 +3,7 @@
 use foldhash::HashMap;
 use medveil_deid_core::cell::is_missing;
 use medveil_deid_core::kind::Kind;
+use medveil_treatment::labels::family_of_kind;
 
 use super::observe::{Observations, ObservedColumn, Role};
 
@@ -16,14 +17,6 @@ pub(super) fn family(column: &ObservedColumn) -> Option<Kind> {
             .kind()
             .filter(|_| matches!(column.role, Role::Known | Role::Named | Role::Companion))?,
     )
-}
-
-pub(super) fn family_of_kind(kind: Kind) -> Option<Kind> {
-    match kind {
-        Kind::Diagnosis | Kind::DiagnosisCode => Some(Kind::Diagnosis),
-        kind @ (Kind::Procedure | Kind::Department) => Some(kind),
-        _ => None,
-    }
 }
 
 /// For each observed column, the one that it repeats or describes. Named columns lead, then codes.

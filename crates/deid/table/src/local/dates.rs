@@ -22,9 +22,6 @@ pub(super) struct RecordDays {
     pub(super) admissions: Vec<Option<i32>>,
 }
 
-/// What a required date holds when it is removed.
-pub(super) const PLACEHOLDER: &str = "1900-01-01";
-
 pub(super) const NO_DAY: i32 = i32::MIN;
 
 /// The columns of shifted dates of events.

@@ -16,11 +16,12 @@ use medveil_deid_core::model::ModelKind;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::LOCAL;
 use medveil_deid_core::search::{Comparison, Searched, SearchedColumn, SearchedModel};
+use medveil_treatment::labels::rank;
 
 use super::attributes::Attribute;
 use super::column::RecodedColumn;
 use super::labels::TableLabels;
-use super::lists::{self, ListTable};
+use super::lists::ListTable;
 use super::observe::{Observations, ObservedColumn, Role};
 use super::omissions::{self, VisitRecord};
 use super::solve::{RecodedAttribute, RecodingProblem, RecodingSolution};
@@ -339,11 +340,8 @@ impl<'a> TableLabeller<'a> {
     /// stays, because it marks the principal diagnosis.
     fn renumbered(&self, list: &ListTable, entries: &[u32]) -> Option<RecodedColumn<'a>> {
         let observed = &self.observed.columns[list.rank_column?];
-        let ranks = observed
-            .values
-            .iter()
-            .zip(0..)
-            .filter_map(|(text, code)| Some((lists::rank(text)?, code)));
+        let ranks =
+            observed.values.iter().zip(0..).filter_map(|(text, code)| Some((rank(text)?, code)));
         let ranks: BTreeMap<u16, u32> = ranks.collect();
         let (first, last) = (*ranks.keys().next()?, *ranks.values().next_back()?);
         let (mut column, mut rows) = (RecodedColumn::new(observed, None), self.rows.clone());

@@ -8,6 +8,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_schema::ValueType;
+use medveil_treatment::labels::NO_DATE;
 
 use super::dates;
 use super::runs::{RunTexts, runs};
@@ -83,7 +84,7 @@ impl TableLabels {
             binding.columns[at].level = 1;
             binding.typed.push(at);
         }
-        let dropped = |at: &usize| !binding.columns[*at].released();
+        let dropped = |at: &usize| !binding.treatment.columns[*at].released();
         binding.quasi_identifiers.retain(dropped);
         binding.quasi_identifiers.extend(&self.quasi_identifiers);
         binding.quasi_identifiers.sort_unstable();
@@ -290,7 +291,7 @@ pub(super) fn filler(binding: &Binding, at: usize) -> &'static str {
     let table = binding.model.as_ref().map(|model| &model.table).filter(|table| table.keep_types);
     match table.map(|table| &table.columns[at]).filter(|column| column.required) {
         None => "",
-        Some(_) if dates::columns(binding).any(|date| date == at) => dates::PLACEHOLDER,
+        Some(_) if dates::columns(binding).any(|date| date == at) => NO_DATE,
         Some(column) if matches!(column.value_type, ValueType::Text | ValueType::Category) => {
             SUPPRESSED
         }

@@ -4,30 +4,13 @@
 //! rare, the row is omitted. Other tables keep their rows, because they record facts of their own.
 
 use medveil_deid_core::cell::is_missing;
-use medveil_deid_core::kind::{Class, Kind};
-use medveil_deid_core::plan::{Knows, Plan};
-use medveil_schema::{Role as SourceRole, Table};
+use medveil_deid_core::kind::Kind;
+use medveil_schema::Role as SourceRole;
+use medveil_treatment::labels::rank;
 
 use super::cohort::Cohort;
 use super::companions::family;
 use super::observe::{Observations, ObservedColumn, Role};
-
-/// Whether the plan's local recoding may omit rows of a table with this model.
-pub fn may_omit_rows(plan: &Plan, table: &Table) -> bool {
-    use Kind::{
-        Amount, Diagnosis, DiagnosisCode, Drug, EventDate, LaboratoryValue, Procedure, UniqueId,
-    };
-    let kinds = || table.columns.iter().filter_map(|column| column.kind);
-    let is_own_fact = |kind: Kind| {
-        matches!(kind, Drug | LaboratoryValue | Amount)
-            || kind.class() == Class::QuasiIdentifier && kind != EventDate
-    };
-    plan.recodes_locally()
-        && plan.privacy.as_ref().is_some_and(|privacy| privacy.knows == Some(Knows::OneVisit))
-        && kinds().any(|kind| matches!(kind, Diagnosis | DiagnosisCode | Procedure))
-        && !kinds().any(is_own_fact)
-        && table.columns.iter().all(|column| !column.primary || column.kind == Some(UniqueId))
-}
 
 /// A table whose rows are the entries of a list.
 #[derive(Clone)]
@@ -120,9 +103,4 @@ fn marks_principal(column: &ObservedColumn, cell: &str) -> bool {
         || ["principal", "primary", "main", "主"].iter().any(|word| cell.starts_with(word))
         || cell.ends_with("主要诊断")
         || is_yes && column.roles.has(SourceRole::PrincipalFlag)
-}
-
-/// Reads a rank, which data frames may write as `2.0`.
-pub(super) fn rank(text: &str) -> Option<u16> {
-    text.trim().trim_end_matches(".0").parse().ok()
 }

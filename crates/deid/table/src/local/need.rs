@@ -4,11 +4,11 @@ use medveil_anonymity::partition::{Domain, Requirement};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::plan::Privacy;
+use medveil_treatment::names;
 use medveil_words::Words;
 
 use super::observe::{ColumnHeader, Observations};
 use super::solve::{RecodingProblem, RecodingSolution};
-use crate::names;
 
 /// A needed column must keep at least this percentage of its information.
 const ENOUGH: u32 = 50;

@@ -14,12 +14,11 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Knows, Privacy};
 use medveil_schema::{ColumnRoles, Role as SourceRole, ValueType};
+use medveil_treatment::labels::{MEAN_EXCESS, VisitPart, family_of_kind, may_omit_rows};
 
 use super::births;
-use super::companions::family_of_kind;
 use super::dates::{self, RecordDays};
 use super::echoes::StayCopies;
-use super::lists::may_omit_rows;
 use super::runs::runs;
 use super::spill::SpilledRecords;
 use super::stay::StayColumns;
@@ -28,7 +27,6 @@ use crate::block::ColumnBlock;
 use crate::execute::{BlockSelection, transform};
 use crate::fingerprints::{ids, people};
 use crate::generalise::protected;
-use crate::modelled::MEAN_EXCESS;
 use crate::pass::BoundTable;
 use crate::reader::{ReadExtent, TableReader};
 use crate::register::pseudonym_column;
@@ -141,16 +139,11 @@ impl Role {
         coded: &[&ColumnRoles],
         dates: usize,
     ) -> Option<Role> {
-        use SourceRole::{DiagnosisCount, EntryType, PrincipalFlag, Rank, StayLength};
-        let is_shared = |number: u32| coded.iter().any(|code| code.number() == Some(number));
-        let orders_entries = [Rank, EntryType, PrincipalFlag].iter().any(|role| roles.has(*role));
-        if roles.has(DiagnosisCount) || dates < 2 && roles.has(StayLength) {
-            Some(Role::Quantity)
-        } else if !coded.is_empty() && orders_entries {
-            Some(Role::Rank)
-        } else {
-            roles.number().is_some_and(is_shared).then_some(Role::Detail)
-        }
+        Some(match VisitPart::of(roles, coded, dates)? {
+            VisitPart::Quantity => Role::Quantity,
+            VisitPart::Rank => Role::Rank,
+            VisitPart::Detail => Role::Detail,
+        })
     }
 }
 

@@ -11,11 +11,11 @@ use medveil_deid_core::hierarchy::division::Division;
 use medveil_deid_core::hierarchy::{HierarchySpec, draft_all_levels};
 use medveil_deid_core::kind::Kind;
 use medveil_schema::Role as SourceRole;
+use medveil_treatment::labels::{OLDEST, band, icd9};
 
+use super::RecodingSettings;
 use super::bands::minorities;
 use super::observe::{ObservedColumn, Role};
-use super::{RecodingSettings, icd9};
-use crate::modelled::{OLDEST, bounds};
 
 /// The values of an attribute as nodes of a domain.
 pub(super) struct ValueScale {
@@ -265,11 +265,6 @@ impl LabelForm {
             LabelForm::Category(_) => None,
         }
     }
-}
-
-pub(super) fn band(text: &str) -> Option<(u8, u8)> {
-    let band = bounds(text).or_else(|| text.trim().parse().ok().map(|age| (age, age)));
-    band.filter(|(low, high)| low <= high)
 }
 
 pub(super) fn range_text(range: (u8, u8)) -> String {

@@ -1,10 +1,11 @@
 //! The length of a stay. Shifting both of its dates keeps it, and a visitor knows it.
 
-use medveil_deid_core::code::calendar::{Date, Order, Parsed};
+use medveil_deid_core::code::calendar::Order;
 use medveil_schema::Role;
+use medveil_treatment::labels::stay::{echo, read};
 
 use super::dates;
-use crate::bind::{Binding, visit};
+use crate::bind::Binding;
 
 /// The columns that tell the length of a stay.
 pub(super) struct StayColumns {
@@ -23,7 +24,8 @@ impl StayColumns {
         let roles = &binding.roles;
         let dates = dates::columns(binding);
         let table = binding.model.as_ref().map(|model| &model.table);
-        let lists_visits = table.zip(visit(binding)).is_some_and(|(t, at)| t.columns[at].primary);
+        let lists_visits =
+            table.zip(binding.visit_number()).is_some_and(|(t, at)| t.columns[at].primary);
         let is_end = |at: &usize| roles[*at].ends_stay(lists_visits);
         let (ends, others): (Vec<usize>, Vec<usize>) = dates.partition(is_end);
         let end = *ends.first()?;
@@ -114,41 +116,4 @@ impl StayColumns {
         }
         text
     }
-}
-
-/// Rewrites a cell for a stay of `days`, if it has the day of discharge or the length of the stay.
-/// A length may count both the first and the last day.
-pub(super) fn echo(
-    order: Option<Order>,
-    [start, end, cell]: [&str; 3],
-    days: Option<i32>,
-) -> Option<String> {
-    let (actual, _) = read(order, start, end)?;
-    let extra = cell.trim_end_matches(".0").parse::<i16>().map(|told| i32::from(told) - actual);
-    if let Ok(extra @ 0..=1) = extra {
-        return Some(days.map(|days| (days + extra).to_string()).unwrap_or_default());
-    }
-    let (_, date) = read(order, start, cell).filter(|(told, _)| *told == actual)?;
-    let mut text = String::new();
-    if let Some(days) = days {
-        date.write_shifted(days - actual, &mut text);
-    }
-    Some(text)
-}
-
-/// The days between two dates, and the second. Where day and month could be swapped, the
-/// shorter stay counts.
-pub(super) fn read<'a>(
-    order: Option<Order>,
-    start: &str,
-    end: &'a str,
-) -> Option<(i32, Parsed<'a>)> {
-    let read = |order: Order| {
-        let (start, end) = (Date::parse_as(start, order)?, Date::parse_as(end, order)?);
-        Some((end.date.day_number() - start.date.day_number(), end))
-    };
-    read(order.unwrap_or(Order::Undeclared)).or_else(|| {
-        let readings = [Order::DayFirst, Order::MonthFirst].into_iter().filter_map(read);
-        readings.min_by_key(|(days, _)| (*days < 0, days.abs()))
-    })
 }

@@ -10,6 +10,7 @@ use medveil_deid_core::cell::identity;
 use medveil_deid_core::code::calendar::{Date, Local, Order, Parsed};
 use medveil_schema::ValueType;
 use medveil_schema::dates::{day_of, decimal_year, is_placeholder, ticks_per_day};
+use medveil_treatment::labels::MOST_DRIFT;
 
 use super::runs::{RunTexts, runs};
 use super::stay::StayColumns;
@@ -18,9 +19,6 @@ use crate::bind::Binding;
 use crate::block::ColumnBlock;
 use crate::fingerprints::patient_key;
 use crate::transformed::TransformedBlock;
-
-/// A date that would move by more days is removed. An audit of one record relies on this bound.
-pub(super) const MOST_DRIFT: i32 = 365;
 
 /// The changed stays of all patients, sorted. Those of one patient do not overlap.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]

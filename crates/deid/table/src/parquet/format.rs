@@ -15,6 +15,7 @@ use medveil_deid_core::study::{Prf, Suite};
 
 use super::reader::ParquetReader;
 use super::{look, recode, run};
+use crate::checked::TreatedTable;
 use crate::format::{TableFormat, Written, reader_methods};
 use crate::generalise::Generalisation;
 use crate::linkage;
@@ -117,6 +118,16 @@ impl TableFormat for Parquet {
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError> {
         run::deidentify(input, output, terms, protection, job)
+    }
+
+    fn treat(
+        &self,
+        input: File,
+        _: u64,
+        terms: &Terms<'_>,
+        job: &Job<'_>,
+    ) -> Result<TreatedTable, TableError> {
+        run::treat(input, terms, job)
     }
 
     fn hash(

@@ -8,12 +8,12 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, pipeline};
+use medveil_treatment::find_subject;
 
 use super::file::{BatchSizes, ParquetSource};
 use super::layout::HeadFindings;
 use super::parts::hash_parts;
 use super::run::{BatchText, format, next, width};
-use crate::bind::find_subject;
 use crate::column_kinds::TableHead;
 use crate::memo::memoised;
 

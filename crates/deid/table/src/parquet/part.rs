@@ -17,13 +17,13 @@ use arrow_schema::{DataType, Field};
 use arrow_select::filter::filter_record_batch;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_errors::phrase;
+use medveil_treatment::names;
 use parquet::basic::Compression;
 
 use super::file::{NumberedBatch, ParquetSink, ParquetSource, schema};
 use super::record::{TypedColumn, cells, columns, header};
 use super::run::BatchText;
 use super::text;
-use crate::names;
 
 /// A Parquet file that is read record by record.
 pub struct ParquetRecords {

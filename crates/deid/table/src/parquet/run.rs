@@ -30,6 +30,8 @@ use medveil_deid_core::order::Order;
 use medveil_deid_core::pipeline::Width;
 use medveil_deid_core::study::Prf;
 use medveil_errors::phrase;
+use medveil_treatment::Fate;
+use medveil_treatment::{TableSpelling, TableTreatment};
 use sha2::{Digest as _, Sha256};
 
 pub(super) use super::description::receipt_format;
@@ -43,12 +45,11 @@ use super::record::{TypedColumn, header};
 use super::{text, values};
 use crate::bind::Binding;
 use crate::block::{BlockOrigin, ColumnBlock, NewColumn, NewValue, StoredTable, TextRows};
+use crate::checked::TreatedTable;
 use crate::column_kinds;
-use crate::fate::Fate;
 use crate::generalise::Generalisation;
 use crate::outcome::{Protection, TableOutcome};
 use crate::pass::BoundTable;
-use crate::reading::TableSpelling;
 use crate::release::{BlockExecutor, BlockFigures, UTILITY_ROWS};
 use crate::shared_facts::Terms;
 use crate::summary::TableSummary;
@@ -102,12 +103,41 @@ pub(super) fn bind(
 ) -> Result<(Binding, BatchSizes), TableError> {
     let head = ParquetHead::new(source, job);
     let mut binding = column_kinds::bind(&head, terms)?;
-    let dates = job.hints.with(terms.plan).dates;
-    TableSpelling::of_types(binding.columns.len(), dates)
-        .with_rounded(&source.rounded()?)
-        .following(&binding, b',')
-        .wrap_actions(&mut binding, terms)?;
+    read_as_typed(&mut binding, source, terms, job)?;
     Ok((binding, head.batch_sizes()?))
+}
+
+/// What the plan requires of a Parquet file.
+pub(super) fn treat(
+    file: File,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+) -> Result<TreatedTable, TableError> {
+    let source = ParquetSource::open(file)?;
+    let mut treatment = column_kinds::treat(&ParquetHead::new(&source, job), terms)?;
+    read_as_typed(&mut treatment, &source, terms, job)?;
+    Ok(TreatedTable { treatment, order: order_of_release(&source, terms) })
+}
+
+fn read_as_typed(
+    table: &mut TableTreatment,
+    source: &ParquetSource,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+) -> Result<(), TableError> {
+    TableSpelling::of_types(table.columns.len(), job.hints.with(terms.plan).dates)
+        .with_rounded(&source.rounded()?)
+        .following(table, b',')
+        .wrap_actions(table, terms.study)
+}
+
+fn order_of_release(source: &ParquetSource, terms: &Terms<'_>) -> Option<Order> {
+    let keys = terms.keys;
+    terms.plan.shuffles().then(|| match terms.beside.in_parts {
+        true => Order::of_parts(keys),
+        false if values::is_by_value(source.schema()) => order(keys, source.schema(), source.rows),
+        false => Order::new(&keys.noise, source.size),
+    })
 }
 
 /// Describes a table by its first records.
@@ -137,7 +167,7 @@ pub(super) fn deidentify(
     protection: Protection<'_>,
     job: &Job<'_>,
 ) -> Result<TableOutcome, TableError> {
-    let Terms { plan, study, keys, beside } = *terms;
+    let Terms { study, keys, beside, .. } = *terms;
     let Protection { generalisation, ties } = protection;
     let source = ParquetSource::open(file)?;
     let (mut binding, cut) = bind(&source, terms, job)?;
@@ -145,11 +175,7 @@ pub(super) fn deidentify(
         generalisation.chosen.mark(&mut binding);
     }
     let released = released_schema(source.schema(), &binding)?;
-    let order = plan.shuffles().then(|| match beside.in_parts {
-        true => Order::of_parts(keys),
-        false if values::is_by_value(source.schema()) => order(keys, source.schema(), source.rows),
-        false => Order::new(&keys.noise, source.size),
-    });
+    let order = order_of_release(&source, terms);
     let mut tree = Builder::new(study.suite());
     tree.push(leaf(&keys.output_leaves, &header(&released)));
     let sink = ParquetSink::new(output, released.clone(), source.compression, cut.group_rows)?;
@@ -162,7 +188,7 @@ pub(super) fn deidentify(
     let spec = spec(&binding, source.rows);
     let (executor, assessor) = BlockExecutor::new(terms, &binding, (chosen, ties), spec, order);
     let header_leaf = leaf(&keys.input_leaves, &header(source.schema()));
-    let mut totals = executor.totals(assessor, Some(header_leaf), beside.scratch);
+    let mut totals = executor.totals(assessor, Some(header_leaf), beside);
     let stored = terms.stored_for(job);
     let codec = ParquetCodec { executor, stored, released: &released, max_record: job.max_record };
     let mut batches = source.batches(cut.batch_rows)?.counted_from(terms.beside.first);

@@ -12,7 +12,8 @@ use medveil_deid_core::kind::Kind;
 use medveil_scratch::{SpillStore, StoredBytes};
 
 use super::FrozenLabels;
-use crate::bind::{Binding, SUBJECT_KINDS};
+use crate::SUBJECT_KINDS;
+use crate::bind::Binding;
 use crate::block::ColumnBlock;
 use crate::fingerprints::patient_key;
 use crate::transformed::TransformedBlock;
@@ -123,7 +124,7 @@ impl RollCall {
         }
         if done.dropped.contains(&true) {
             let mut dropped = self.dropped.lock().unwrap_or_else(PoisonError::into_inner);
-            let excluded = binding.excluded_rows(rows);
+            let excluded = binding.excluded_rows(&rows.columns);
             let rows = (0..people.len()).filter(|row| done.dropped[*row] && !excluded[*row]);
             let room = LONGEST_ROLL.saturating_sub(dropped.len());
             dropped.extend(rows.map(|row| patient_key(people[row])).take(room));

@@ -12,7 +12,7 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::plan::microsoft::import;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::{MasterKey, Study};
-use medveil_run::{Released, Request, Rerun, deidentify, verify};
+use medveil_run::{RawData, Released, Request, deidentify, verify};
 use medveil_table::{Hints, Job};
 use serde_json::Value;
 
@@ -68,15 +68,10 @@ impl Release {
 
     /// The failed checks of a verification with the raw data and this key.
     fn faults(&self, key: &MasterKey) -> Vec<String> {
-        let rerun = Rerun {
-            inputs: std::slice::from_ref(&self.input),
-            key,
-            seed: None,
-            folder: None,
-            earlier: &[],
-        };
+        let raw =
+            RawData { inputs: std::slice::from_ref(&self.input), key, seed: None, folder: None };
         let result =
-            with_job(|job| verify(&self.path().join("receipt.json"), Some(&rerun), job)).unwrap();
+            with_job(|job| verify(&self.path().join("receipt.json"), Some(&raw), job)).unwrap();
         assert!(!result.checks.is_empty());
         result.checks.into_iter().filter(|check| !check.holds).map(|check| check.what).collect()
     }

@@ -11,7 +11,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_run::sheet::Sheet;
 use medveil_run::{
-    DatasetError, Released, Request, Rerun, Run, RunOptions, RunOutcome, deidentify_and_approve,
+    DatasetError, RawData, Released, Request, Run, RunOptions, RunOutcome, deidentify_and_approve,
     verify,
 };
 use medveil_schema::{Schema, Table};
@@ -140,7 +140,7 @@ pub fn try_outcome(
 /// Repeats the run of a release, and checks that the result is the same.
 pub fn prove(inputs: &[PathBuf], out: &Path, job: &Job<'_>) {
     let key = MasterKey::from_bytes(KEY);
-    let rerun = Rerun { inputs, key: &key, seed: None, folder: None, earlier: &[] };
-    let proven = verify(&out.join("receipt.json"), Some(&rerun), job).unwrap();
+    let raw = RawData { inputs, key: &key, seed: None, folder: None };
+    let proven = verify(&out.join("receipt.json"), Some(&raw), job).unwrap();
     assert!(proven.holds(), "{:?}", proven.checks);
 }

@@ -16,7 +16,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::MasterKey;
 use medveil_run::sheet::{Aspect, Choice, Edit, Sheet, SheetError};
-use medveil_run::{Rerun, Run, RunOptions, RunOutcome};
+use medveil_run::{RawData, Run, RunOptions, RunOutcome};
 use medveil_schema::Schema;
 
 use crate::common::runs::{answering_open, job};
@@ -130,11 +130,10 @@ impl Export {
     fn release(&self) -> String {
         let report = self.release_once().released.report;
         let key = &MasterKey::from_bytes(KEY);
-        let rerun =
-            Rerun { inputs: &[self.path("in")], key, seed: None, folder: None, earlier: &[] };
+        let raw = RawData { inputs: &[self.path("in")], key, seed: None, folder: None };
         let never = AtomicBool::new(false);
         let verified =
-            medveil_run::verify(&self.path("out/receipt.json"), Some(&rerun), &job(&never));
+            medveil_run::verify(&self.path("out/receipt.json"), Some(&raw), &job(&never));
         assert!(verified.expect("a receipt").holds());
         report.files.iter().flat_map(|file| &file.warnings).map(|it| &*it.words.en).collect()
     }

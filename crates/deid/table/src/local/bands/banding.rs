@@ -3,6 +3,7 @@
 use medveil_deid_core::code::calendar::civil_from_days;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::needs::Precision;
+use medveil_treatment::labels::{MEAN_EXCESS, OLDEST};
 
 use super::cover::{Mark, Tolerance};
 use super::life::{self, ADULT_REACH, Years};
@@ -11,7 +12,6 @@ use crate::local::attributes::Attribute;
 use crate::local::births::FirstDays;
 use crate::local::scale::{LabelForm, POOLED};
 use crate::local::solve::RecodingProblem;
-use crate::modelled::{MEAN_EXCESS, OLDEST};
 
 #[derive(Clone)]
 pub(in crate::local) struct Banding {

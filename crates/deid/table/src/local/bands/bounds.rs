@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 
+use medveil_treatment::labels::{OLDEST, band};
+
 use super::banding::{BandedValue, Banding};
 use super::cover::Mark;
 use super::later_ages::frozen_origin;
@@ -17,9 +19,7 @@ use crate::local::attributes::Attribute;
 use crate::local::finish::LabelledTable;
 use crate::local::labels::UNCHANGED;
 use crate::local::observe::Role;
-use crate::local::scale::band;
 use crate::local::solve::RecodingProblem;
-use crate::modelled::OLDEST;
 
 /// The bands of one recoded column.
 #[derive(Clone, Debug, Default, PartialEq, BorshSerialize, BorshDeserialize)]

@@ -1,6 +1,7 @@
 //! Forms the classes of the patients who have no labels yet.
 
 use medveil_anonymity::partition::{NONE, Partitioner, Requirement, Units};
+use medveil_treatment::labels::ONE_MAY_WAIT_IN;
 
 use super::cover::{OpenLabels, Patient};
 use super::regroup::{Prices, Regrouping};
@@ -219,6 +220,3 @@ const MOST_SIZE: usize = 20;
 
 /// Regrouping makes smaller classes, which raise the risk. It must cut the loss to this share.
 const WORTHWHILE: f64 = 0.9;
-
-/// Unless the study says otherwise, one of so many patients may wait for a better class.
-const ONE_MAY_WAIT_IN: usize = 50;

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::cell::is_missing;
 use medveil_deid_core::kind::Kind;
+pub(in crate::local) use medveil_treatment::labels::minorities::category;
+use medveil_treatment::labels::minorities::excluded_by;
 
 use crate::local::RecodingSettings;
 use crate::local::observe::ObservedColumn;
@@ -38,25 +40,3 @@ pub(in crate::local) fn majority(
     let (majority, _) = counts.into_iter().max_by_key(|(_, count)| *count)?;
     (are_words && majority.len() > 2).then(|| majority.to_owned())
 }
-
-/// The wider category of a value; `None` if it may be the majority in another spelling.
-pub(in crate::local) fn category(value: &str, majority: &str) -> Option<String> {
-    let [own, other] = [value, majority].map(|text| text.trim().to_lowercase());
-    let is_chinese = majority.contains(|c| ('\u{4e00}'..='\u{9fff}').contains(&c));
-    match is_chinese {
-        _ if own.contains(&other) || other.contains(&own) => None,
-        true => Some(format!("{majority}{CHINESE_SUFFIX}")),
-        false => Some(format!("{ENGLISH_PREFIX}{majority}")),
-    }
-}
-
-pub(in crate::local) fn covers(label: &str, value: &str) -> bool {
-    excluded_by(label).is_some_and(|majority| category(value, majority).is_some())
-}
-
-fn excluded_by(label: &str) -> Option<&str> {
-    label.strip_prefix(ENGLISH_PREFIX).or_else(|| label.strip_suffix(CHINESE_SUFFIX))
-}
-
-const ENGLISH_PREFIX: &str = "other than ";
-const CHINESE_SUFFIX: &str = "以外";

@@ -6,12 +6,13 @@ use std::rc::Rc;
 
 use foldhash::HashMap;
 use medveil_anonymity::partition::Domain;
+use medveil_treatment::labels::band;
 
 use super::banding::stated_width;
 use super::cover::{HIDDEN, Mark, Patient, TraitValue};
 use super::{is_hidden, life};
 use crate::local::attributes::Attribute;
-use crate::local::scale::{band, range_text};
+use crate::local::scale::range_text;
 use crate::local::solve::RecodingProblem;
 use crate::register::LabelClass;
 

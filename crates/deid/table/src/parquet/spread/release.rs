@@ -4,11 +4,12 @@ use std::fs::File;
 
 use arrow_array::RecordBatch;
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_decisions::RecordDecisions;
 use medveil_deid_core::action::{Given, Merged, Refusal};
 use medveil_deid_core::assess::{self, Assessment, Assessor};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::extract::Notice;
-use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::merkle::Stretch;
 use medveil_deid_core::persons::Persons;
 use medveil_deid_core::text_issues::TextIssues;
@@ -20,6 +21,7 @@ use super::partition::{PartitionTask, TaskOutput};
 use super::plan::ClusterPass;
 use super::released::{TreeAssembler, cutter};
 use super::{PartitionAnswers, Round, Spread, decode, encode, incomplete, shards, unsupported};
+use crate::account::ColumnAccount;
 use crate::bind::Binding;
 use crate::contributions::RecordCounter;
 use crate::copied_columns::CopiedStretches;
@@ -46,7 +48,8 @@ pub(super) struct ReleaseCommand {
 struct ReleaseSums {
     released: u64,
     followed: u64,
-    counts: Vec<Counts>,
+    accounts: Vec<ColumnAccount>,
+    decisions: Vec<RecordDecisions>,
     refused: Vec<Option<(Refusal, u64)>>,
     copies: CopiedStretches,
     persons: Option<Persons>,
@@ -137,6 +140,9 @@ impl Spread {
             };
         noted.restore(&binding, terms);
         sums.copies.report(&binding);
+        if let Some(recorder) = terms.beside.recorder {
+            recorder.add(file, &sums.decisions);
+        }
         if let Some(linker) = terms.beside.alike.and_then(SharedFacts::linker) {
             linker.add_table(sums.sample);
         }
@@ -147,7 +153,9 @@ impl Spread {
         Ok(TableOutcome {
             selecting_rules: filters.map(|filter| filter.rule).collect(),
             format: run::receipt_format(IN_PARTS, &head),
-            columns: binding.columns.into_iter().zip(sums.counts).collect(),
+            outcomes: sums.accounts.iter().map(|account| account.outcomes).collect(),
+            screened: sums.accounts.iter().map(|account| account.screened).collect(),
+            columns: binding.into_counted(&sums.accounts),
             refused: sums.refused,
             input,
             output: self.hash_written(&header(&schema), sums.released, terms)?,
@@ -275,13 +283,16 @@ impl ReleaseCommand {
                 patients.extend(done.patients);
                 left_out.extend(done.left_out);
                 ranks.extend(done.ranks);
-                let BlockFigures { followed, counts, refused, copies, persons, .. } = done;
+                let BlockFigures {
+                    followed, accounts, decisions, refused, copies, persons, ..
+                } = done;
                 let released = records.num_rows() as u64;
                 let sample = TableSample::default();
                 sums.add(ReleaseSums {
                     released,
                     followed,
-                    counts,
+                    accounts,
+                    decisions,
                     refused,
                     copies,
                     persons,
@@ -302,8 +313,8 @@ impl ReleaseCommand {
 impl ReleaseSums {
     fn new(binding: &Binding) -> ReleaseSums {
         let columns = binding.columns.len();
-        let (counts, refused) = (vec![Counts::default(); columns], vec![None; columns]);
-        ReleaseSums { counts, refused, ..ReleaseSums::default() }
+        let (accounts, refused) = (vec![ColumnAccount::default(); columns], vec![None; columns]);
+        ReleaseSums { accounts, refused, ..ReleaseSums::default() }
     }
 
     fn add(&mut self, later: ReleaseSums) -> Result<(), TableError> {
@@ -311,7 +322,8 @@ impl ReleaseSums {
         self.followed += later.followed;
         self.copies.append(later.copies);
         self.sample.merge(later.sample);
-        self.counts.iter_mut().zip(later.counts).for_each(|(total, part)| *total += part);
+        self.decisions.extend(later.decisions);
+        self.accounts.iter_mut().zip(later.accounts).for_each(|(total, part)| *total += part);
         self.refused
             .iter_mut()
             .zip(later.refused)

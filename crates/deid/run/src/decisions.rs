@@ -1,0 +1,90 @@
+//! Begins, completes and writes the [decisions](medveil_decisions) of a run.
+
+use std::io;
+use std::path::Path;
+
+use medveil_decisions::{
+    Band, FILE_NAME, FileDecisions, Recorded, Recorder, RunDecisions, VariableBands,
+};
+use medveil_deid_core::job::Job;
+use medveil_deid_core::refusers::patient_key;
+use medveil_deid_core::study::Study;
+use medveil_scratch::SpillStore;
+use medveil_table::{LocalRecoding, TableOutcome, TraitOutcome};
+
+use crate::error::DatasetError;
+use crate::place::Place;
+use crate::request::Request;
+use crate::source::Source;
+use crate::succession::Succession;
+
+/// The recorder for a release that is written into `folder`.
+pub(super) fn recorder(
+    Request { plan, study, .. }: &Request<'_>,
+    succession: &Succession,
+    folder: &Path,
+    job: &Job<'_>,
+) -> Result<Recorder, DatasetError> {
+    let store = SpillStore::new(job.cache_memory() / 32, Place(folder).scratch_folder())
+        .map_err(|error| unwritable(folder, error))?;
+    let recorder = Recorder::new(study, store);
+    if !plan.recodes_locally() {
+        return Ok(recorder);
+    }
+
+    let labelling = succession.labelling();
+    let corrected = labelling.map(|all| all.labels.corrected()).unwrap_or_default();
+    Ok(recorder.recoding(move |patient| {
+        !corrected.is_empty() && corrected.binary_search(&patient_key(patient)).is_ok()
+    }))
+}
+
+pub(super) fn of_table(outcome: &TableOutcome) -> FileDecisions {
+    let recoded = outcome.columns.iter().filter(|(column, _)| column.level > 0);
+    FileDecisions { recoded: recoded.map(|(column, _)| column.finding.name.clone()).collect() }
+}
+
+/// Adds the bands and the place in the study, once all files are written.
+pub(super) fn finish(
+    recorder: Recorder,
+    sources: &[Source],
+    local: Option<&LocalRecoding>,
+    succession: &Succession,
+    folder: &Path,
+) -> Result<Recorded, DatasetError> {
+    let traits = local.map_or(&[][..], LocalRecoding::traits);
+    let run = RunDecisions {
+        bands: traits.iter().map(|outcome| bands(outcome, sources)).collect(),
+        earlier_deliveries: succession.earlier_deliveries(),
+        absent_patients: succession.labelling().map_or(0, |all| all.labels.absent_patients()),
+        ..RunDecisions::default()
+    };
+    recorder.finish(run).map_err(|error| unwritable(folder, error))
+}
+
+/// Writes the encrypted file into the folder of the release.
+pub(super) fn write(recorded: &Recorded, study: &Study, folder: &Path) -> Result<(), DatasetError> {
+    let file = std::fs::File::create(folder.join(FILE_NAME));
+    file.and_then(|file| recorded.write(study, &mut io::BufWriter::new(file)))
+        .map_err(|error| unwritable(folder, error))
+}
+
+fn bands(outcome: &TraitOutcome, sources: &[Source]) -> VariableBands {
+    let is_table = sources.iter().any(|source| source.name == outcome.file);
+    let bands = outcome.bands.iter().map(|band| Band {
+        label: band.value.clone(),
+        low: band.low.clone(),
+        high: band.high.clone(),
+    });
+    VariableBands {
+        table: is_table.then(|| outcome.file.clone()),
+        name: outcome.column.clone(),
+        kind: outcome.kind.clone(),
+        is_stay: outcome.is_stay,
+        bands: bands.collect(),
+    }
+}
+
+fn unwritable(folder: &Path, error: io::Error) -> DatasetError {
+    DatasetError::File { file: folder.join(FILE_NAME).display().to_string(), error }
+}

@@ -1,0 +1,64 @@
+//! Lets a run check the release that it has just written. The tests ask every run for that, so each
+//! of their releases is proved and recounted.
+
+use std::fs::File;
+use std::path::Path;
+
+use medveil_checker::Scope;
+use medveil_decisions::{Decisions, FILE_NAME};
+use medveil_deid_core::job::Job;
+use medveil_deid_core::merkle::Hash;
+use medveil_deid_core::receipt::FileReceipt;
+use medveil_errors::Coded;
+
+use super::raw::{contradiction, false_count};
+use super::recount::miscounted;
+use super::release::{CheckedRelease, check_sources};
+use crate::error::DatasetError;
+use crate::place::Place;
+use crate::request::Request;
+use crate::source::Source;
+
+/// The variable of the environment that asks for the check.
+const SWITCH: &str = "MEDVEIL_CHECK_RELEASES";
+
+/// `files` have the exact counts, and `root` is that of the decisions in `folder`.
+///
+/// # Errors
+/// The release contradicts its source, or a count is false.
+pub(crate) fn check_if_asked(
+    request: &Request<'_>,
+    sources: &[Source],
+    (folder, files, root): (&Path, &[FileReceipt], &Hash),
+    job: &Job<'_>,
+) -> Result<(), DatasetError> {
+    // The tables of a cluster are not on this machine.
+    if std::env::var_os(SWITCH).is_none_or(|value| value != "1")
+        || crate::cluster::of(sources).is_some()
+    {
+        return Ok(());
+    }
+    let file = File::open(folder.join(FILE_NAME))
+        .map_err(|error| DatasetError::File { file: FILE_NAME.to_owned(), error })?;
+    let decisions = Decisions::open(file, request.study, root)
+        .map_err(|error| DatasetError::Undelivered { reason: error.to_message() })?;
+    let decisions = Some(&decisions);
+    let release = CheckedRelease {
+        folder,
+        decisions,
+        scope: Scope::Whole,
+        knows_withdrawals: true,
+        files: &[],
+    };
+    let proof = check_sources(request, sources, release, Place(folder).scratch_folder(), job)?;
+
+    let miscount = || {
+        files
+            .iter()
+            .find_map(|file| Some(false_count(&file.path, miscounted(file, &proof, false)?)))
+    };
+    match proof.contradictions.first().map(contradiction).or_else(miscount) {
+        Some(reason) => Err(DatasetError::Undelivered { reason }),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,48 @@
+//! What a study's list leaves out of a table: its traits, or the rows of some items.
+
+use medveil_columns::EncodedColumn;
+use medveil_deid_core::cell;
+
+use crate::model::TableModel;
+use crate::table::{TableTreatment, row_count};
+
+impl TableModel {
+    /// Whether the list leaves out all these columns, and takes the patients' traits from another
+    /// table. This one then has no classes of its own, however few its patients are.
+    pub fn has_traits_elsewhere(&self, columns: &[usize]) -> bool {
+        let (listed, own) = (self.extract.selection(), &self.table);
+        let mut linked =
+            self.extract.schema().tables().iter().filter(|table| table.link().is_some());
+        own.link().is_some()
+            && !columns.is_empty()
+            && !columns.iter().any(|at| listed.has_column(&own.file, &own.columns[*at].name))
+            && linked.any(|table| {
+                let mut traits = table.columns.iter().filter(|column| column.is_demographic());
+                table.file != own.file
+                    && traits.any(|column| listed.has_column(&table.file, &column.name))
+            })
+    }
+}
+
+impl TableTreatment {
+    /// Whether each row of a block is such a row.
+    pub fn unlisted_rows(&self, rows: &[EncodedColumn]) -> Vec<bool> {
+        let mut unlisted = vec![false; row_count(rows)];
+        let Some(model) = &self.model else { return unlisted };
+        let listed = model.extract.selection().items(&model.table.file);
+        for (name, codes) in listed.into_iter().flatten() {
+            let Some(column) = model.table.position(name).map(|at| &rows[at]) else {
+                return vec![true; row_count(rows)];
+            };
+            let is_listed: Vec<bool> = column
+                .values()
+                .into_iter()
+                .map(|code| codes.contains(&cell::identity(code)))
+                .collect();
+            for (row, value) in unlisted.iter_mut().zip(column.codes()) {
+                *row |= !is_listed[*value as usize];
+            }
+        }
+        unlisted
+    }
+}
