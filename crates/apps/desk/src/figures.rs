@@ -183,12 +183,17 @@ impl Figures {
         let (file, columns) = (self.file(path)?, &self.utility.get(path)?.columns);
         let (column, rule) = columns.iter().zip(&file.rules).find(|(it, _)| it.column == name)?;
         let (recoded, counts) = (column.recoding(file), rule.counts);
+        // The counts take the values of withheld records for removed, too.
+        let is_emptied = match self.variable(path, name) {
+            Some(variable) => variable.entry.all.emptied > 0,
+            None => counts.removed > file.dropped,
+        };
         Some(match column.treatment.as_str() {
             _ if recoded.is_some_and(|it| REMOVED.contains(&&*it.hierarchy)) => "removed",
             _ if self.variable(path, name).is_some_and(|it| it.entry.all.is_gone()) => "removed",
             _ if rule.action == "clean-text" => "cleaned",
             "kept" if recoded.is_some() => "generalised",
-            "kept" if counts.changed + counts.removed + counts.invalid > 0 => "screened",
+            "kept" if counts.changed + counts.invalid > 0 || is_emptied => "screened",
             other => other,
         })
     }

@@ -1,6 +1,7 @@
 //! What a release means, in the same words wherever it is shown: who can find how many patients,
 //! what a study loses, what is open, and what to do next.
 
+use std::collections::BTreeSet;
 use std::ops::Not;
 
 use medveil_deid_core::account::Variable;
@@ -35,6 +36,10 @@ pub struct Conclusion {
     /// What became of each needed, demographic or recoded variable. It stays with the steward.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub variables: Vec<Variable>,
+    /// The source and name of each needed variable that has lost most of its information, or a
+    /// variable that is written in it. It stays with the steward.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub lost_needed: BTreeSet<(String, String)>,
     /// The number of columns that lost most of their information.
     pub lost_columns: usize,
     /// The files in which no visit was searched for.
@@ -101,7 +106,7 @@ impl Conclusion {
         }
         let files = report.files.iter().filter(|file| file.has_output());
         let files = files.map(|file| file.path.clone());
-        let measured = std::collections::BTreeSet::from_iter(&measurement.files);
+        let measured = BTreeSet::from_iter(&measurement.files);
         let assumed = grades.iter().find(|grade| grade.knows == measurement.assumed);
         let unconfirmed = &measurement.unconfirmed;
         let columns = unconfirmed.columns.values().map(|names| names.len()).sum();
@@ -116,6 +121,7 @@ impl Conclusion {
             grades,
             usefulness: measurement.usefulness.clone(),
             variables: measurement.variables.clone(),
+            lost_needed: report.lost_needed(&measurement.variables),
             lost_columns: report.lost(&measurement.variables).values().map(Vec::len).sum::<usize>()
                 + report.warnings(Warning::FACT_LOST).count(),
             not_measured: files.filter(|file| !measured.contains(file)).collect(),
@@ -131,11 +137,7 @@ impl Conclusion {
     /// What must be feared of a release that nobody has measured: every patient is found.
     pub(crate) fn worst_case(plan: &Plan) -> Conclusion {
         let knows = Knowledge::assumed_by(plan);
-        let known = std::collections::BTreeSet::from([
-            knows,
-            knows.max(Knowledge::OneVisit),
-            Knowledge::Everything,
-        ]);
+        let known = BTreeSet::from([knows, knows.max(Knowledge::OneVisit), Knowledge::Everything]);
         let grades = known.into_iter().map(|knows| Grade {
             knows,
             guess: 1.0,
@@ -160,6 +162,7 @@ impl Conclusion {
             grades: grades.collect(),
             usefulness: Vec::new(),
             variables: Vec::new(),
+            lost_needed: BTreeSet::new(),
             lost_columns: 0,
             not_measured: Vec::new(),
             open_questions: 0,
@@ -224,6 +227,7 @@ impl Conclusion {
             *grade = Grade { guess, lower_guess, interval, certain, highest, exposed, ..*grade };
         }
         self.variables.clear();
+        self.lost_needed.clear();
         self.usefulness.iter_mut().for_each(|figure| (figure.before, figure.after) = (None, None));
         self
     }

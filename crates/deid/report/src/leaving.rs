@@ -24,6 +24,8 @@ impl FileReport {
             confidence: item.confidence.map(|confidence| (confidence + 5) / 10 * 10),
             recognised: Vec::new(),
             counts: steps.counts(item.counts),
+            released: None,
+            host: None,
             ..item.clone()
         };
         FileReport {

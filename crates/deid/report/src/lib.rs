@@ -15,6 +15,7 @@
 //! what is left of each variable. `needs` and `risks` arrange both for those who decide.
 //! `share` writes percentages.
 
+use medveil_deid_core::account::Outcomes;
 use medveil_deid_core::assess::{
     Assessment, Breach, Earlier, Evaluation, Joined, Measurement, Recipient, evaluate,
 };
@@ -258,6 +259,20 @@ pub struct Item {
     /// The privacy loss of each value through noise.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub loss: Option<Loss>,
+    /// What became of a column's values in the released records. Only the steward's report has it.
+    #[serde(skip)]
+    pub released: Option<Outcomes>,
+    #[serde(skip)]
+    pub host: Option<Host>,
+}
+
+/// What is known of a column in which other variables are written, such as a long table's values.
+#[derive(Clone, Debug)]
+pub struct Host {
+    /// The names of those variables.
+    pub variables: Vec<String>,
+    /// The outcomes of the values that belong to none of them.
+    pub own: Outcomes,
 }
 
 /// The effect of one rule, for formats without columns.
@@ -455,7 +470,8 @@ impl FileReport {
         let items: Vec<Item> = outcome
             .columns
             .iter()
-            .map(|(column, counts)| Item::of_column(plan, column, *counts))
+            .zip(&outcome.outcomes)
+            .map(|((column, counts), all)| Item::of_column(plan, column, *counts, *all))
             .collect();
         let evaluation = evaluate(
             &outcome.assessment,
@@ -536,7 +552,7 @@ impl FileReport {
 }
 
 impl Item {
-    fn of_column(plan: &Plan, column: &BoundColumn, counts: Counts) -> Item {
+    fn of_column(plan: &Plan, column: &BoundColumn, counts: Counts, all: Outcomes) -> Item {
         let finding = &column.finding;
         let explain =
             |language| finding.evidence.iter().map(move |evidence| evidence.explain(language));
@@ -549,6 +565,7 @@ impl Item {
                 .map(|(en, zh)| Words { en, zh })
                 .collect(),
             action: column.action().to_owned(),
+            released: Some(Outcomes { withheld: 0, ..all }),
             ..Item::of_rule(plan, &RuleCounts { rule: column.rule, counts })
         }
     }
@@ -571,6 +588,8 @@ impl Item {
             parameters,
             source: rule.and_then(|rule| rule.source.clone()),
             counts: done.counts,
+            released: None,
+            host: None,
         }
     }
 }

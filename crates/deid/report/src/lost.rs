@@ -34,6 +34,22 @@ impl Report {
         lost
     }
 
+    /// The source and name of each needed variable that is lost, or in which a lost one is written.
+    pub(crate) fn lost_needed(&self, variables: &[Variable]) -> BTreeSet<(String, String)> {
+        let mut names = BTreeSet::new();
+        for (source, lost) in self.lost(variables) {
+            let files = self.files.iter().filter(|file| file.path == source);
+            let hosts = files.flat_map(|file| &file.items).filter(|item| {
+                item.host.iter().flat_map(|host| &host.variables).any(|name| lost.contains(name))
+            });
+            let own = lost.iter().chain(hosts.map(|item| &item.place));
+            names.extend(own.map(|name| (source.clone(), name.clone())));
+        }
+        let needed = variables.iter().filter(|variable| variable.need.is_some());
+        let needed = needed.map(|variable| (variable.source.clone(), variable.name.clone()));
+        needed.filter(|name| names.contains(name)).collect()
+    }
+
     /// The share of information that is left in the column which loses most. Identifiers and
     /// columns that a rule removes do not count.
     pub fn least_retained(&self) -> Option<f64> {
@@ -71,13 +87,16 @@ impl FileReport {
             .map(|c| &c.column)
             .chain(columns.iter().filter(|c| is_degraded(c)).map(|c| &c.column))
             .collect();
+
+        // A node empties the cells of unlisted items, which is no loss.
+        let has_all_rows = self.listed_items().is_empty();
         self.items
             .iter()
             .filter(|item| item.kind.map(Kind::class) != Some(Class::DirectIdentifier))
             .filter(|item| item.is_wanted())
             .filter(|item| {
                 lost.contains(&item.place) && item.parameters[PRECISION].is_null()
-                    || is_mostly_removed(item)
+                    || has_all_rows && is_mostly_removed(item)
             })
             .map(|item| item.place.as_str())
             .collect()
@@ -206,9 +225,9 @@ pub fn unmet_needs(privacy: &Privacy, files: &[FileReport]) -> Vec<Words> {
     lost_needs(privacy, files).into_iter().map(refusal).collect()
 }
 
-/// The counts cover sparse columns that the utility sample misses.
-fn is_mostly_removed(Item { counts, .. }: &Item) -> bool {
-    counts.removed + counts.invalid > counts.kept + counts.changed
+/// The outcomes cover sparse columns that the utility sample misses.
+fn is_mostly_removed(item: &Item) -> bool {
+    item.released.is_some_and(|all| 2 * all.emptied > all.values())
 }
 
 fn is_degraded(column: &ColumnUtility) -> bool {

@@ -50,6 +50,9 @@ pub struct ManifestColumn {
     pub treatment: Treatment,
     #[serde(default, skip_serializing_if = "Not::not")]
     pub unconfirmed: bool,
+    /// Whether some cells of an unchanged column were changed or emptied.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub in_part: bool,
 }
 
 impl Statement {
@@ -109,7 +112,8 @@ impl ManifestEntry {
 impl ManifestColumn {
     /// `None` if the column does not leave.
     pub fn new(name: String, treatment: Treatment, unconfirmed: bool) -> Option<ManifestColumn> {
-        (treatment != Treatment::Removed).then_some(ManifestColumn { name, treatment, unconfirmed })
+        let column = ManifestColumn { name, treatment, unconfirmed, in_part: false };
+        (treatment != Treatment::Removed).then_some(column)
     }
 }
 
@@ -119,7 +123,9 @@ fn leaving_columns(
 ) -> Vec<ManifestColumn> {
     let column = |item: &Item| {
         let is_unconfirmed = unconfirmed.is_some_and(|names| names.contains(&item.place));
-        ManifestColumn::new(item.place.clone(), Treatment::new(file, item)?, is_unconfirmed)
+        let treatment = Treatment::new(file, item)?;
+        let column = ManifestColumn::new(item.place.clone(), treatment, is_unconfirmed)?;
+        Some(ManifestColumn { in_part: treatment.is_partial(item), ..column })
     };
     file.items.iter().filter_map(column).collect()
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use medveil_deid_core::account::{Difference, Holder, Variable};
+use medveil_deid_core::kind::Kind;
 use medveil_deid_core::needs::Precision;
 use medveil_words::{Text, Words, words};
 
@@ -29,8 +30,7 @@ impl Conclusion {
     pub(crate) fn need_rows(&self) -> Vec<NeedRow<'_>> {
         let mut variables = self.notable_variables();
         // A run stops unless some column serves each need, so an empty one has a substitute.
-        let is_refused = self.next_steps.contains(&NextStep::Withhold);
-        variables.retain(|variable| is_refused || !variable.entry.all.is_gone());
+        variables.retain(|variable| self.is_refused() || !variable.entry.all.is_gone());
 
         let mut rows: Vec<NeedRow<'_>> = Vec::new();
         let mut seen = BTreeSet::new();
@@ -44,7 +44,7 @@ impl Conclusion {
                 names: vec![name(variable, is_ambiguous)],
                 precision: variable.precision(),
                 outcome: describe_outcomes(variable, variable.entry.all),
-                fulfilment: Fulfilment::of(variable),
+                fulfilment: self.fulfilment(variable),
             };
             match rows.iter_mut().find(|other| other.says_the_same_as(&row)) {
                 Some(other) => other.names.extend(row.names),
@@ -59,7 +59,9 @@ impl Conclusion {
     pub fn needs(&self) -> Option<Words> {
         let rows = self.need_rows();
         if rows.first()?.fulfilment? == Fulfilment::Met {
-            return Some(words("The study's needs are met.", "研究所需均已满足。"));
+            // A study gets nothing of a refused release, whatever the reason.
+            let met = words("The study's needs are met.", "研究所需均已满足。");
+            return (!self.is_refused()).then_some(met);
         }
         let short = rows.iter().filter(|row| row.fulfilment.is_some_and(|it| it < Fulfilment::Met));
         let (en, zh): (Vec<_>, Vec<_>) =
@@ -68,6 +70,40 @@ impl Conclusion {
             format!("These needs are not fully met: {}.", en.join(", ")),
             format!("以下变量未完全满足研究所需：{}。", zh.join("、")),
         ))
+    }
+
+    /// Judges a variable by the losses that its need tolerates. What a refusal or the list of lost
+    /// columns names is never met.
+    fn fulfilment(&self, variable: &Variable) -> Option<Fulfilment> {
+        let (need, all) = (variable.need.as_deref()?, variable.entry.all);
+
+        // By default, a study gets the intervals between its dates, which coarser ones lack.
+        let is_coarser_date =
+            variable.kind == Some(Kind::EventDate) && variable.difference == Difference::Coarser;
+        let is_too_coarse = match need {
+            "exact" => variable.difference != Difference::Shifted,
+            "default" => is_coarser_date,
+            _ => false,
+        };
+        let too_coarse = if is_too_coarse { all.changed } else { 0 };
+
+        // A run goes on only if it has an excuse for the records that it withholds.
+        let withheld = if self.is_refused() { all.withheld } else { 0 };
+        let lost = all.suppressed + all.emptied + too_coarse + withheld;
+        let due = all.values() - all.withheld + withheld;
+        let strictness = if need == "default" { Precision::Default } else { Precision::Exact };
+        let is_lost = self.lost_needed.contains(&(variable.source.clone(), variable.name.clone()));
+        Some(if all.is_gone() {
+            Fulfilment::Unmet
+        } else if is_lost || 100 * lost > strictness.tolerated_loss() as u64 * due {
+            Fulfilment::Partial
+        } else {
+            Fulfilment::Met
+        })
+    }
+
+    fn is_refused(&self) -> bool {
+        self.next_steps.contains(&NextStep::Withhold)
     }
 }
 
@@ -80,22 +116,6 @@ impl NeedRow<'_> {
 }
 
 impl Fulfilment {
-    /// Judges the released records by the losses that a need tolerates.
-    fn of(variable: &Variable) -> Option<Fulfilment> {
-        let (need, all) = (variable.need.as_deref()?, variable.entry.all);
-        let is_too_coarse = need == "exact" && variable.difference != Difference::Shifted;
-        let lost = all.suppressed + all.emptied + if is_too_coarse { all.changed } else { 0 };
-        let strictness = if need == "default" { Precision::Default } else { Precision::Exact };
-        let tolerated = strictness.tolerated_loss() as u64 * (all.values() - all.withheld);
-        Some(if all.is_gone() {
-            Fulfilment::Unmet
-        } else if 100 * lost > tolerated {
-            Fulfilment::Partial
-        } else {
-            Fulfilment::Met
-        })
-    }
-
     pub(crate) fn title(self) -> Text {
         match self {
             Fulfilment::Unmet => Text::new("Not met", "未满足"),

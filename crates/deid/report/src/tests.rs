@@ -416,6 +416,36 @@ fn a_need_is_met_only_within_the_loss_that_its_precision_tolerates() {
 }
 
 #[test]
+fn a_need_is_not_met_by_coarser_dates_a_lost_column_or_a_refused_release() {
+    use medveil_deid_core::account::{Difference, Entry, Holder, Outcomes, Variable};
+    let mut shifted = measured(&run(&plan(ASKED), &small()), 0.1).conclusion.unwrap();
+    shifted.variables = vec![Variable {
+        source: "t.csv".into(),
+        name: "admitted".into(),
+        name_zh: None,
+        kind: Some(Kind::EventDate),
+        holder: Holder::Table,
+        is_wanted: true,
+        need: Some("default".into()),
+        difference: Difference::Shifted,
+        unit: None,
+        entry: Entry { all: Outcomes { changed: 100, ..Outcomes::default() }, ..Entry::default() },
+    }];
+    assert_eq!(shifted.needs().unwrap().en, "The study's needs are met.");
+
+    let mut coarser = shifted.clone();
+    coarser.variables[0].difference = Difference::Coarser;
+    let lost_needed = [("t.csv".to_owned(), "admitted".to_owned())].into();
+    let lost = Conclusion { lost_needed, ..shifted.clone() };
+    for short in [coarser, lost] {
+        assert_eq!(short.needs().unwrap().en, "These needs are not fully met: admitted.");
+    }
+
+    let refused = Conclusion { next_steps: vec![NextStep::Withhold], ..shifted };
+    assert_eq!(refused.needs(), None);
+}
+
+#[test]
 fn a_note_that_needs_no_action_is_no_warning() {
     let mut report = run(&plan(ASKED), &small());
     report.files[0].warnings = vec![Warning::known_shift()];

@@ -35,6 +35,7 @@ pub fn treated_in<'a>(
     // For each name: its groups, and whether a rule of the group matches all of it.
     let mut groups_of: BTreeMap<Name, BTreeMap<Treatment, bool>> = BTreeMap::new();
     let mut of_images = Vec::new();
+    let mut partly_unchanged = BTreeSet::new();
     for file in files {
         let table = table_name(file);
         for item in &file.items {
@@ -48,7 +49,11 @@ pub fn treated_in<'a>(
             let is_filled = table.is_none() && constant.is_some_and(|text| !text.is_empty());
             let group = if is_filled { Treatment::Masked } else { group };
             let names = match table {
-                Some(_) => vec![(Name::new(&item.place, &item.place), true)],
+                Some(_) => {
+                    let name = Name::new(&item.place, &item.place);
+                    partly_unchanged.extend(group.is_partial(item).then(|| name.clone()));
+                    vec![(name, true)]
+                }
                 None if places.insert((&item.place, group)) => rule_names(&item.place),
                 None => continue,
             };
@@ -66,10 +71,15 @@ pub fn treated_in<'a>(
     let mut seen = BTreeSet::new();
     for (table, group, name) in treated {
         let (is_mixed, is_whole) = (groups_of[&name].len() > 1, groups_of[&name][&group]);
+        let is_partial = group == Treatment::Unchanged && partly_unchanged.contains(&name);
         let Name { en, zh } = name;
         let name = match table {
             // Without its table, a column would seem to be both removed and pseudonymised.
+            Some(table) if is_mixed && is_partial => {
+                words!("{table}.{en} (in part)", "{table}.{zh}（部分）")
+            }
             Some(table) if is_mixed => words!("{table}.{en}", "{table}.{zh}"),
+            Some(_) if is_partial => words!("{en} (in part)", "{zh}（部分）"),
             // The rules that keep elements of other formats are too many for a summary.
             None if group == Treatment::Unchanged => continue,
             None if is_mixed || !is_whole => words!("{en} (in part)", "{zh}（部分）"),
@@ -135,9 +145,18 @@ impl Treatment {
                 Treatment::Removed
             }
             (Treatment::Shifted, Some("moved-with-stays")) => Treatment::Shifted,
+            // A rule that pools the oldest changes nothing where nobody is that old.
+            (Treatment::Generalised, None) if item.released.is_some() && counts.changed == 0 => {
+                Treatment::Unchanged
+            }
             (Treatment::Shifted | Treatment::Unchanged, Some(_)) => Treatment::Generalised,
             (treatment, _) => treatment,
         })
+    }
+
+    /// Whether a column counts as unchanged, although some of its cells were changed or emptied.
+    pub(crate) fn is_partial(self, item: &Item) -> bool {
+        self == Treatment::Unchanged && item.released.is_some_and(|all| all.exact < all.values())
     }
 
     /// What an action does, before any recoding.

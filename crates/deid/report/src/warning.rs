@@ -293,10 +293,11 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
             format!("未识别出内容类型但予以保留：{}", unknown.join("、")),
         ));
     }
-    let watched =
-        outcome.columns.iter().filter(|(column, counts)| kept(column) && counts.removed > 0);
-    let watched: Vec<(String, u64)> =
-        watched.map(|(column, counts)| (column.finding.name.clone(), counts.removed)).collect();
+    let screened = outcome.columns.iter().zip(&outcome.screened);
+    let watched: Vec<(&String, &u64)> = screened
+        .filter(|((column, _), cells)| kept(column) && **cells > 0)
+        .map(|((column, _), cells)| (&column.finding.name, cells))
+        .collect();
     if !watched.is_empty() {
         let list = |between| {
             watched

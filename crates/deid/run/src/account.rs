@@ -1,18 +1,20 @@
-//! Names the entries of the [account](medveil_deid_core::account), and puts its counts into the
-//! report and the receipt.
+//! Names the entries of the [account](medveil_deid_core::account), and says which of them a study
+//! wants.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid_core::account::{Difference, Entry, Holder, Unit, Variable, is_unwanted};
+use medveil_deid_core::account::{
+    Difference, Entry, Holder, Outcomes, Unit, Variable, is_unwanted,
+};
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{Assessor, Knowledge, Spec};
 use medveil_deid_core::flat;
-use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::needs::{Calendar, NamedItem, Needs, Precision};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
-use medveil_report::FileReport;
+use medveil_report::{FileReport, Host, Item};
+use medveil_schema::variables::Place;
 use medveil_schema::{Column, Table};
 use medveil_words::Text;
 
@@ -36,47 +38,38 @@ impl<'a> Account<'a> {
         Account { plan, needs: plan.needs(), merges_files, variables: Vec::new() }
     }
 
-    /// Returns a variable for each entry, and keeps those that are needed, demographic or recoded.
-    /// A table without patients has no entries.
+    /// Returns a variable for each entry, and keeps those that are needed, demographic or recoded,
+    /// or that lose values although their rule keeps them. A table without patients has no entries.
     pub(crate) fn add_table(
         &mut self,
         table: &Table,
         entries: &[Entry],
         report: &mut FileReport,
-        receipt: &mut FileReceipt,
+        receipt: &FileReceipt,
     ) -> Vec<Variable> {
         let (mut all, mut precisions, mut unwanted) = (Vec::new(), Vec::new(), BTreeSet::new());
-        let items = report.items.iter_mut().zip(&mut receipt.rules);
-        for (at, (column, (item, rule))) in table.columns.iter().zip(items).enumerate() {
+        let hosted = hosted_variables(table);
+        for (at, (column, item)) in table.columns.iter().zip(&mut report.items).enumerate() {
             let change = Change::of(&item.action);
             let is_left_out = change == Change::Removed
                 && is_unwanted(&self.needs, &table.file, column)
                 && self.need_of_items(table, column).is_none();
             unwanted.extend(is_left_out.then(|| item.place.clone()));
-            let Some(entry) = entries.get(at).copied() else { continue };
 
-            // The action has counted before the labels were written.
+            let guests = hosted.get(column.name.as_str()).map_or(&[][..], Vec::as_slice);
+            item.host = (!guests.is_empty()).then(|| Host {
+                variables: guests.iter().map(|guest| table.columns[*guest].name.clone()).collect(),
+                own: entries.get(at).map(|entry| entry.all).unwrap_or_default(),
+            });
+            let Some(entry) = self.entry(table, entries, (at, guests), item) else { continue };
+
             let mut searched = receipt.search.iter().flat_map(|search| &search.columns);
             let recoding = searched.find(|own| own.column == column.name && own.level > 0);
-            let is_recoded = recoding.is_some();
             let has_labels = recoding.is_some_and(|own| own.hierarchy != "moved-with-stays");
-            // It has not seen the cells either that go with a withheld item.
-            let is_blanked =
-                entry.all.emptied > item.counts.changed + item.counts.removed + item.counts.invalid;
-            if is_recoded || is_blanked && entry.all.is_gone() {
-                let total = sum(item.counts);
-                item.counts = entry.all.to_counts(item.counts.invalid);
-                if self.needs.selects_items() {
-                    // The rows of unlisted items are in no account.
-                    item.counts.removed += total.saturating_sub(sum(item.counts));
-                }
-                rule.counts = item.counts;
-            }
-
             let mut variable = Variable {
                 holder: Holder::Table,
                 difference: self.difference(column.kind, change, has_labels),
-                unit: unit(column),
+                unit: unit(column).filter(|_| guests.is_empty()),
                 ..self.variable(&table.file, &column.name, column.kind, entry)
             };
             if variable.need.is_none()
@@ -85,11 +78,14 @@ impl<'a> Account<'a> {
                 (variable.need, variable.is_wanted) = (Some(need_name(need)), true);
             }
             let precision = variable.precision().filter(|_| !entry.all.is_mostly_missing());
-            precisions.extend(precision.map(|it| (item.place.clone(), it.to_owned())));
+            precisions.extend(precision.map(|need| (item.place.clone(), need.to_owned())));
+
             let is_identifier =
                 change.is_token() || column.kind.map(Kind::class) == Some(Class::DirectIdentifier);
-            let matters =
-                variable.need.is_some() || is_recoded || is_blanked || column.is_demographic();
+            let matters = variable.need.is_some()
+                || recoding.is_some()
+                || column.is_demographic()
+                || change == Change::Kept && entry.all.emptied > 0;
             if matters && !is_identifier && !is_left_out {
                 self.push(variable.clone());
             }
@@ -97,6 +93,31 @@ impl<'a> Account<'a> {
         }
         report.mark_wishes(&unwanted, &precisions);
         all
+    }
+
+    /// The outcomes of a column for the study. The `entries` have the errors and the newcomers, and
+    /// leave out the rows that are not its due: those of unlisted items and of refusing patients.
+    fn entry(
+        &self,
+        table: &Table,
+        entries: &[Entry],
+        (at, guests): (usize, &[usize]),
+        item: &Item,
+    ) -> Option<Entry> {
+        // An item takes whole cells out of its column.
+        let mut entry = *entries.get(at)?;
+        for guest in guests {
+            if matches!(table.columns[*guest].place, Some(Place::Item { .. })) {
+                entry += *entries.get(*guest)?;
+            }
+        }
+
+        // A node releases the rows of unlisted items empty, so only the entries can leave them out.
+        if let Some(released) = item.released.filter(|_| !self.needs.selects_items()) {
+            let Outcomes { withheld, compared, error_millionths, incomparable, .. } = entry.all;
+            entry.all = Outcomes { withheld, compared, error_millionths, incomparable, ..released };
+        }
+        Some(entry)
     }
 
     /// Adds FHIR, HL7 v2, CDA and DICOM. Their events are counted together.
@@ -217,8 +238,17 @@ fn need_name(precision: &Precision) -> String {
     }
 }
 
-fn sum(counts: Counts) -> u64 {
-    counts.kept + counts.changed + counts.removed + counts.invalid + counts.empty
+/// The indexes of the variables that are written in each column, by that column's name.
+fn hosted_variables(table: &Table) -> BTreeMap<&str, Vec<usize>> {
+    let mut hosted = BTreeMap::<_, Vec<_>>::new();
+    for (at, column) in table.columns.iter().enumerate() {
+        if !column.follows_host() && !table.is_appended(column) {
+            for host in column.place.iter().flat_map(Place::hosts) {
+                hosted.entry(host.as_str()).or_default().push(at);
+            }
+        }
+    }
+    hosted
 }
 
 fn unit(column: &Column) -> Option<Unit> {

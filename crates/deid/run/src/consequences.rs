@@ -1,12 +1,12 @@
 //! How much of a column a release has changed, and what that means for an analysis.
 
 use medveil_deid_core::account::{FEWEST_VALUES, Outcomes, Variable};
-use medveil_deid_core::assess::{ColumnUtility, Treatment};
+use medveil_deid_core::assess::Treatment;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
-use medveil_report::{FileReport, describe_outcomes, mean_error};
+use medveil_report::{FileReport, describe_outcomes, mean_error, percentage_up};
 use medveil_schema::{Column, Table, ValueType};
 use medveil_words::{Words, words};
 
@@ -17,7 +17,7 @@ pub(crate) struct ChangeNote {
     pub(crate) effects: Vec<Words>,
 }
 
-/// One entry for each column of a table. Without its `variables`, the figures are estimates.
+/// One entry for each column of a table. A table without patients has no `variables`.
 pub(crate) fn of_table(
     plan: &Plan,
     table: &Table,
@@ -25,33 +25,21 @@ pub(crate) fn of_table(
     report: &FileReport,
     variables: &[Variable],
 ) -> Vec<ChangeNote> {
-    let sampled = report.assessment.as_ref().map_or(&[][..], |all| &all.utility.columns);
     let recoded = || file.search.iter().flat_map(|search| &search.columns).filter(|c| c.level > 0);
     let freezes_traits = medveil_table::LocalRecoding::passes_states(plan);
     let (mut all, calendar) = (Vec::new(), plan.needs().calendar());
-    for (at, (column, done)) in table.columns.iter().zip(&file.rules).enumerate() {
-        let (counts, lost) = (done.counts, done.counts.removed + done.counts.invalid);
-        let share = |cells: u64| cells as f64 / (counts.kept + counts.changed + lost).max(1) as f64;
-        // The counts take a value that was written again for changed. The sample misses rare ones.
+    for (at, (column, item)) in table.columns.iter().zip(&report.items).enumerate() {
+        let released = item.released.unwrap_or_default();
         let variable = variables.get(at);
-        let released = variable.map(|own| Outcomes { withheld: 0, ..own.entry.all });
-        let (changed, emptied) =
-            match (released, sampled.get(at).filter(|own| own.distinct_before > 0)) {
-                (Some(all), _) => (all.share(all.changed + all.suppressed), all.share(all.emptied)),
-                (_, Some(ColumnUtility { changed, removed, .. })) => {
-                    (*changed, removed.max(share(lost)))
-                }
-                _ => (share(counts.changed), share(lost)),
-            };
         let changes = ColumnChanges {
             column,
-            treatment: Treatment::of(&done.action),
+            treatment: Treatment::of(&item.action),
             recoding: recoded().find(|own| own.column == column.name).map(|own| &*own.hierarchy),
             variable,
             calendar,
             is_truncated: plan.truncation().is_some(),
-            changed,
-            emptied,
+            is_host: item.host.is_some(),
+            released,
         };
         let mut effects = changes.effects();
         let may_change = !matches!(column.kind, Some(Kind::Sex | Kind::BirthDate))
@@ -60,30 +48,15 @@ pub(crate) fn of_table(
             && may_change
             && column.is_demographic()
             && !column.is_changing_state()
-            && emptied < 1.0
             && !changes.is_gone()
         {
             effects
                 .push(words!("not updated after a patient's first delivery", "首次交付后不再更新"));
         }
-        all.push(ChangeNote { share: percent(changed + emptied), effects });
+        let share = percentage_up(released.values() - released.exact, released.values());
+        all.push(ChangeNote { share: format!("{share} %"), effects });
     }
-    refer_to_variables(table, &mut all);
     all
-}
-
-/// The figures of a column omit the cells that other variables have taken from it.
-fn refer_to_variables(table: &Table, notes: &mut [ChangeNote]) {
-    let taken = table.columns.iter().filter(|it| !it.follows_host() && !table.is_appended(it));
-    let hosts: Vec<&String> =
-        taken.flat_map(|it| &it.place).flat_map(|place| place.hosts()).collect();
-    for (column, note) in table.columns.iter().zip(notes) {
-        if hosts.contains(&&column.name) {
-            "–".clone_into(&mut note.share);
-            note.effects
-                .push(words!("see the variables that are written in it", "另见写在该列中的各变量"));
-        }
-    }
 }
 
 struct ColumnChanges<'a> {
@@ -95,22 +68,29 @@ struct ColumnChanges<'a> {
     calendar: Calendar,
     /// Whether the plan truncates shifted dates.
     is_truncated: bool,
-    changed: f64,
-    emptied: f64,
+    /// Whether other variables are written in it.
+    is_host: bool,
+    released: Outcomes,
 }
 
 impl ColumnChanges<'_> {
     fn effects(&self) -> Vec<Words> {
-        if self.treatment == Treatment::Removed || self.emptied >= 1.0 || self.is_gone() {
+        if self.treatment == Treatment::Removed || self.is_gone() {
             return vec![words!("not available", "不可用")];
         }
-        let changed = (self.changed > 0.0).then(|| self.of_changed_cells());
-        let emptied = (self.emptied > 0.0).then(|| self.of_emptied_cells());
+        let emptied = (self.released.emptied > 0).then(|| self.of_emptied_cells());
+        if self.is_host {
+            let others =
+                words!("see the variables that are written in it", "另见写在该列中的各变量");
+            return emptied.into_iter().chain([others]).collect();
+        }
+        let is_changed = self.released.changed + self.released.suppressed > 0;
+        let changed = is_changed.then(|| self.of_changed_cells());
         [changed, emptied, self.of_newcomers()].into_iter().flatten().collect()
     }
 
     fn is_gone(&self) -> bool {
-        self.variable.is_some_and(|own| own.entry.all.is_gone())
+        self.released.is_gone() || self.variable.is_some_and(|own| own.entry.all.is_gone())
     }
 
     fn of_newcomers(&self) -> Option<Words> {
@@ -169,7 +149,7 @@ impl ColumnChanges<'_> {
     }
 
     fn of_emptied_cells(&self) -> Words {
-        let share = percent(self.emptied);
+        let share = percentage_up(self.released.emptied, self.released.values()) + " %";
         if !self.column.placeholders.is_empty() {
             words!("{share} emptied, including placeholders", "{share} 被清空（含占位日期）")
         } else if self.column.kind == Some(Kind::EventDate) {
@@ -200,9 +180,4 @@ pub(crate) fn of_calendar(calendar: Calendar) -> Words {
         ),
         Calendar::Day => words!("the true day", "保留真实日期"),
     }
-}
-
-/// Rounded up, so that only an unchanged column has none.
-fn percent(share: f64) -> String {
-    format!("{} %", medveil_report::of_hundred(share.min(1.0)))
 }

@@ -135,7 +135,15 @@ fn merge(group: &mut FileReport, file: FileReport) {
                 == (item.rule, item.kind, &item.place, &item.action)
         });
         match same {
-            Some(same) => same.counts += item.counts,
+            Some(same) => {
+                same.counts += item.counts;
+                if let Some((sum, more)) = same.released.as_mut().zip(item.released) {
+                    *sum += more;
+                }
+                if let Some((sum, more)) = same.host.as_mut().zip(item.host) {
+                    sum.own += more.own;
+                }
+            }
             None => group.items.push(item),
         }
     }

@@ -8,7 +8,7 @@ use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::study::Study;
-use medveil_report::{FileReport, Warning};
+use medveil_report::{FileReport, Item, Warning};
 use medveil_schema::{Clue, Column, Join, Table};
 use medveil_words::{Text, Words, words};
 use serde_json::Value;
@@ -83,11 +83,11 @@ impl<'a> FileReviewer<'a> {
             });
         }
         if let Some(table) = table.filter(|_| file.input.records > 0) {
-            self.table(table, file, &mut report.warnings);
+            self.table(table, &report.items, &mut report.warnings);
         }
     }
 
-    fn table(&mut self, table: &'a Table, file: &FileReceipt, warnings: &mut Vec<Warning>) {
+    fn table(&mut self, table: &'a Table, items: &[Item], warnings: &mut Vec<Warning>) {
         let joins = self.extract.index().joins();
         let joins = &joins[joins.partition_point(|join| join.file < table.file)..];
         for join in joins.iter().take_while(|join| join.file == table.file) {
@@ -109,15 +109,17 @@ impl<'a> FileReviewer<'a> {
         let knows_visit =
             matches!(Knowledge::assumed_by(self.plan), Knowledge::OneVisit | Knowledge::EveryVisit);
         let mut is_unshifted = false;
-        for (column, done) in table.columns.iter().zip(&file.rules) {
+        for (column, done) in table.columns.iter().zip(items) {
+            let released = done.released.unwrap_or_default();
             let action = done.rule.map(|rule| &*self.plan.rules[rule - 1].action);
             let shifts = action.is_some_and(|action| action.method().change == Change::Shifted);
-            is_unshifted |= shifts && table.link().is_none() && done.counts.changed > 0;
+            is_unshifted |= shifts && table.link().is_none() && released.changed > 0;
             let is_common =
                 self.relies_on_shift && !self.extract.index().common_dates(column).is_empty();
             if shifts && column.export_stamp {
                 warnings.extend((!column.is_confirmed()).then(|| export_stamp(column)));
-            } else if shifts && is_common && done.counts.kept + done.counts.removed > 0 {
+            } else if shifts && is_common && released.exact + released.emptied > done.counts.invalid
+            {
                 warnings.push(common_dates(column));
             }
             warnings.extend(stay_dates(table, column, shifts).filter(|_| knows_visit));

@@ -93,7 +93,11 @@ pub(crate) fn blur(mut statement: Statement, patients: Option<u64>) -> Statement
     }
     let manifest = &mut statement.manifest;
     manifest.patients = patients.map(|count| PatientCount { count, accuracy: Accuracy::Estimate });
-    manifest.contents.iter_mut().for_each(|entry| entry.records = None);
+    for entry in &mut manifest.contents {
+        entry.records = None;
+        // One patient's cell can decide it.
+        entry.columns.iter_mut().for_each(|column| column.in_part = false);
+    }
     statement
 }
 

@@ -131,10 +131,9 @@ pub(super) fn column_effects(report: &Report) -> Markup {
             }
             @if report.exact {
                 p .note { (say(
-                    "A value counts as replaced if it was written anew, even if the result reads \
-                     the same as before. Values that recoding suppresses count as replaced too.",
-                    "凡重新写入的值都计为已替换，即使结果与原值相同。\
-                     重编码时被抑制的值也计为已替换。",
+                    "A value counts as unchanged if it reads the same as before. Suppressed values \
+                     count as replaced, and those of withheld records as removed.",
+                    "与原值相同的值计为未改动。被抑制的值计为已替换，未发布记录中的值计为已删除。",
                 )) }
             }
             @for file in report.files.iter().filter(|file| !file.items.is_empty()) {

@@ -161,6 +161,7 @@ fn row(entry: &ManifestEntry, shown: usize, voice: Voice) -> Markup {
                     @if at > 0 { ", " }
                     (name(&column.name))
                     @if column.unconfirmed { "†" }
+                    @if column.in_part { (voice.say(" (in part)", "（部分）")) }
                 }
                 @if columns.len() > shown { " … (+" (columns.len() - shown) ")" }
             } }

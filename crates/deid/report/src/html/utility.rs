@@ -45,7 +45,9 @@ pub(super) fn section(report: &Report) -> Markup {
                             th scope="col" { (say("Distance of distributions", "分布距离")) }
                         } }
                         tbody {
-                            @for it in &utility.columns { (utility_row(file, it, report.exact)) }
+                            @for (at, column) in utility.columns.iter().enumerate() {
+                                (utility_row(file, at, column, report.exact))
+                            }
                         }
                     } }
                     p .note {
@@ -67,7 +69,13 @@ pub(super) fn section(report: &Report) -> Markup {
     }
 }
 
-fn utility_row(file: &FileReport, column: &ColumnUtility, exact: bool) -> Markup {
+fn utility_row(file: &FileReport, at: usize, column: &ColumnUtility, exact: bool) -> Markup {
+    // A sample misses rare losses, and those of the variables that are written in a column.
+    let item = file.items.get(at).filter(|item| item.place == column.column);
+    let (changed, removed) = match item.and_then(|item| item.released) {
+        Some(all) => (all.share(all.changed + all.suppressed), all.share(all.emptied)),
+        None => (column.changed, column.removed),
+    };
     let treatment = match column.treatment {
         _ if file.is_emptied(&column.column) => Treatment::Removed,
         Treatment::Kept if recoding(file, &column.column).is_some() => Treatment::Generalised,
@@ -86,9 +94,9 @@ fn utility_row(file: &FileReport, column: &ColumnUtility, exact: bool) -> Markup
         td .tag { (text(treatment.title())) }
         @if exact {
             td .n {
-                (percent(column.changed))
-                @if column.removed > 0.0 {
-                    small { (say("removed", "删除")) " " (percent(column.removed)) }
+                (percent(changed))
+                @if removed > 0.0 {
+                    small { (say("removed", "删除")) " " (percent(removed)) }
                 }
             }
         }

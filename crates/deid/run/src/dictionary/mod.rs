@@ -17,9 +17,9 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::kind::Text;
 use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
+use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::study::Study;
-use medveil_report::{FileReport, LocalRecoding, changed_analyses};
+use medveil_report::{FileReport, Item, LocalRecoding, changed_analyses};
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Schema, Table, ValueType};
 use medveil_table::TraitOutcome;
@@ -53,7 +53,7 @@ impl<'a> DataDictionary<'a> {
     ) {
         let plan = self.0[0].plan;
         let changes = consequences::of_table(plan, table, file, report, variables);
-        self.0.iter_mut().for_each(|edition| edition.add(table, file, &changes));
+        self.0.iter_mut().for_each(|edition| edition.add(table, file, report, &changes));
     }
 
     /// Writes it into a release.
@@ -114,14 +114,20 @@ impl<'a> LanguageEdition<'a> {
         }
     }
 
-    fn add(&mut self, table: &Table, file: &FileReceipt, changes: &[ChangeNote]) {
+    fn add(
+        &mut self,
+        table: &Table,
+        file: &FileReceipt,
+        report: &FileReport,
+        changes: &[ChangeNote],
+    ) {
         let Self { plan, language, .. } = *self;
         let head = HEAD.in_language(language);
         let rule = "|---".repeat(head.matches('|').count() - 1);
         let mut text = format!("{}\n\n{head}\n{rule}|\n", introduction(table, language));
         let changed = file.search.as_ref().filter(|search| search.changed());
         let local = changed.and_then(LocalRecoding::new);
-        for (at, (column, done)) in table.columns.iter().zip(&file.rules).enumerate() {
+        for (at, (column, done)) in table.columns.iter().zip(&report.items).enumerate() {
             let whole = table.date_with_part(column).map_or(column, |date| &table.columns[date]);
             let kind = whole.kind.map_or(CONTENT, |kind| kind.title()).in_language(language);
             let parent = self.parents.get(&column.key).filter(|_| !column.primary);
@@ -224,14 +230,14 @@ fn label(table: &Table, column: &Column, language: Language) -> String {
     Vec::from_iter(parts).join(SEPARATOR.in_language(language))
 }
 
-fn treatment(plan: &Plan, done: &RuleReceipt, language: Language) -> String {
+fn treatment(plan: &Plan, done: &Item, language: Language) -> String {
     let action = done.rule.map(|rule| &plan.rules[rule - 1].action);
     let applied = action::method(&done.action);
     let own = action.filter(|action| Some(action.method()) == applied);
     let parameters = own.map(|action| action.parameters()).unwrap_or_default();
     let mut text = labels::describe(language, &done.action, &parameters);
     let removes = applied.is_none_or(|method| method == REDACT);
-    if !removes && done.counts.removed + done.counts.invalid > 0 {
+    if !removes && done.released.is_some_and(|all| all.emptied > 0) {
         text.push_str(Text { en: "; cells removed", zh: "；有单元格被删除" }.in_language(language));
     }
     text

@@ -4,7 +4,7 @@ use medveil_deid_core::account::{Holder, Variable};
 use medveil_deid_core::needs::{Fit, NamedItem, Needs, Precision, UnmetNeed, unmet};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::{Message, phrase};
-use medveil_report::FileReport;
+use medveil_report::{FileReport, percentage_up};
 use medveil_schema::{Column, Schema, ValueType};
 use medveil_words::Words;
 
@@ -19,6 +19,14 @@ pub(crate) struct Delivery<'a> {
     pub(crate) reports: &'a [FileReport],
     pub(crate) receipts: &'a [FileReceipt],
     pub(crate) succession: &'a Succession,
+}
+
+/// How many of a variable's values are missing or too coarse.
+struct Loss {
+    lost: u64,
+    due: u64,
+    /// The main cause.
+    cause: Cause,
 }
 
 #[derive(Clone, Copy)]
@@ -36,15 +44,14 @@ impl Delivery<'_> {
         let mut refusals = Vec::new();
         for (name, need) in self.request.plan.stated_needs().into_iter().flat_map(Needs::listed) {
             let named = self.variables.iter().filter(|variable| self.is_named(variable, name));
-            let least = named.map(|variable| self.loss(variable, need)).min_by_key(|loss| loss.0);
-            if let Some((percent, cause)) = least
-                && percent > need.tolerated_loss() as u64
+            let losses = named.filter_map(|variable| self.loss(variable, need));
+            if let Some(loss) = losses.min_by_key(Loss::percent)
+                && loss.percent() > need.tolerated_loss() as u64
             {
                 let changes = vec![(name.into(), None)];
                 let lost = UnmetNeed { name: name.into(), changes, waiting: None };
                 self.request.study.unmet_needs().set(Some(lost));
-                refusals
-                    .push(unmet(&name.escape_debug().to_string(), &cause.explain(percent)).into());
+                refusals.push(unmet(&name.escape_debug().to_string(), &loss.explain()).into());
             }
         }
         refusals
@@ -57,22 +64,30 @@ impl Delivery<'_> {
             || Fit::of(name, &variable.source, &variable.name, variable.kind).is_some()
     }
 
-    /// The percentage of values that are missing or too coarse, with the main cause.
-    fn loss(&self, variable: &Variable, need: &Precision) -> (u64, Cause) {
-        let (plan, all) = (self.request.plan, variable.entry.all);
+    /// `None` if it has no values of its own.
+    fn loss(&self, variable: &Variable, need: &Precision) -> Option<Loss> {
+        let plan = self.request.plan;
         let report = self.reports.iter().find(|file| file.path == variable.source);
+        let item =
+            report.and_then(|file| file.items.iter().find(|item| item.place == variable.name));
+
+        // The variables that are written in a column answer to their own needs.
+        let host = item.and_then(|item| item.host.as_ref());
+        let all = host.map_or(variable.entry.all, |host| host.own);
+        if all.values() == 0 {
+            return None;
+        }
         if self.column(variable).is_some_and(|column| column.open) {
-            return (100, Cause::Open);
+            return Some(Loss { lost: 1, due: 1, cause: Cause::Open });
         }
         if report.is_some_and(|file| file.is_emptied(&variable.name)) {
-            return (100, Cause::Risk);
+            return Some(Loss { lost: 1, due: 1, cause: Cause::Risk });
         }
         // A node empties unlisted items, which is no loss. An audit repeats a few records without
         // the privacy models, and their losses say nothing about the others.
         if self.request.is_partial() && !(plan.privacy.is_some() && all.is_gone()) {
-            return (0, Cause::Rule);
+            return Some(Loss { lost: 0, due: 1, cause: Cause::Rule });
         }
-        let item = report.and_then(|file| file.items.iter().find(|it| it.place == variable.name));
         let unreadable = item.map_or(0, |item| item.counts.invalid).min(all.emptied);
         let column = self.column(variable);
         let is_recoded = self.is_recoded(variable);
@@ -103,7 +118,7 @@ impl Delivery<'_> {
         // A small increment is judged with the patients whom the recipient already has.
         let delivered = if all.is_gone() { 0 } else { self.succession.delivered_patients() };
         let due = (all.values() - all.withheld + withheld).max(delivered).max(1);
-        ((100 * (unreadable + hidden + withheld)).div_ceil(due), cause)
+        Some(Loss { lost: unreadable + hidden + withheld, due, cause })
     }
 
     /// Whether records stay behind because patients wait, or because a rule excludes them.
@@ -124,9 +139,14 @@ impl Delivery<'_> {
     }
 }
 
-impl Cause {
-    fn explain(self, percent: u64) -> Message {
-        let cause = match self {
+impl Loss {
+    fn percent(&self) -> u64 {
+        (100 * self.lost).div_ceil(self.due)
+    }
+
+    fn explain(&self) -> Message {
+        let percent = percentage_up(self.lost, self.due);
+        let cause = match self.cause {
             Cause::Open => phrase!(
                 "because the column is open: it may identify, and nobody has answered for it; \
                  answer with `medveil review INPUT --schema DICTIONARY --by NAME --set \

@@ -106,12 +106,12 @@ impl<'a> Release<'a> {
         let recorder = decisions::recorder(request, &recoding.succession, folder, schema.job)?;
         let mut writer = ReleaseWriter::new(recoding, recorder, least_class, folder);
         for at in writer.recoding.bound.tables.order() {
-            let (mut report, mut receipt) = writer.write(at)?;
+            let (mut report, receipt) = writer.write(at)?;
             review.add_warnings(&receipt, &mut report);
             if let Some(table) = model.table(&receipt.path) {
                 let linker = writer.recoding.bound.tables.shared.linker();
                 let entries = linker.map_or(&[][..], |linker| linker.account(&receipt.path));
-                let variables = writer.account.add_table(table, entries, &mut report, &mut receipt);
+                let variables = writer.account.add_table(table, entries, &mut report, &receipt);
                 dictionary.add(table, &receipt, &report, &variables);
             }
             listing.push(at, report, receipt);

@@ -2,8 +2,10 @@
 
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::csv::dialect::Dialect;
+use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::receipt::FileReceipt;
+use medveil_deid_core::rounding::RoundingSteps;
 use medveil_enclave::{Column, Link, Table, Values};
 use medveil_errors::message;
 use medveil_schema::{self as schema, Role, ValueType};
@@ -46,12 +48,15 @@ pub(super) fn table(
 
 /// The released variables that are no identifiers, and yet differ from the source.
 pub(super) fn inexact(model: &schema::Table, file: &FileReceipt, header: &[String]) -> Vec<String> {
+    // The receipt's counts are rounded, and take the values of withheld records for removed.
+    let withheld = Counts { removed: file.dropped, ..Counts::default() };
+    let withheld = RoundingSteps::of(file.input.records).counts(withheld).removed;
     let inexact = model.columns.iter().zip(&file.rules).filter(|(column, rule)| {
         let is_identifier = rule.action == PSEUDONYMIZE
             || column.kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
         let is_released = header.contains(&column.name) || column.place.is_some();
-        let altered = rule.counts.changed + rule.counts.removed + rule.counts.invalid;
-        is_released && !is_identifier && altered > 0
+        let removed = rule.counts.removed + rule.counts.invalid;
+        is_released && !is_identifier && (rule.counts.changed > 0 || removed > withheld)
     });
     inexact.map(|(column, _)| model.qualify(&column.name)).collect()
 }

@@ -3,6 +3,7 @@
 mod items;
 mod layouts;
 mod places;
+mod statements;
 mod telling_values;
 
 use std::collections::{BTreeMap, BTreeSet};
