@@ -21,6 +21,7 @@ use self::cache::FieldCache;
 use self::repeats::{Repeats, Replaced};
 use self::reports::OpenReport;
 use crate::fault::{Fault, MessageError, PlanFault};
+use crate::fields::MessageFields;
 use crate::flat::Flattener;
 use crate::letters::Letters;
 use crate::message::{Line, MARK, Message, is_of_batch, line_ends};
@@ -47,7 +48,7 @@ pub(crate) use self::prefetch::PREFETCHED;
 /// A plan's rules for messages, bound to a study. Threads share it, and each thread has its own
 /// [`Scratch`].
 pub struct Executor {
-    pub(crate) rules: Rules,
+    rules: Rules,
     invalid: Invalid,
     recoder: Option<Recoder>,
     labeller: Option<Labeller>,
@@ -58,7 +59,7 @@ pub struct Executor {
     /// moved.
     keeps_batches: bool,
     /// The encoding that the user names.
-    pub(crate) letters: Option<Letters>,
+    letters: Option<Letters>,
     /// The fields in which a released message kept an identifier.
     pub(crate) kept: AtomicU32,
     content: Mutex<ContentTally>,
@@ -179,6 +180,11 @@ impl Executor {
     /// Sets the labels of the visits in all later files. They need a sink, and may drop messages.
     pub fn set_labeller(&mut self, labeller: Labeller) {
         (self.labeller, self.keeps_batches) = (Some(labeller), false);
+    }
+
+    /// A reader for the fields of messages under the same rules.
+    pub fn fields(&self) -> MessageFields<'_> {
+        MessageFields::new(&self.rules, self.letters)
     }
 
     /// Creates the working memory for one thread.

@@ -79,8 +79,10 @@ impl Prepared {
             let is_number = NumberColumn::accepts(self.kind);
             let may_be_own = is_number || self.kind.is_none() || transform.for_others().is_some();
             let own = context.mention.filter(|_| may_be_own).and_then(|all| all.find(text));
-            let written = || is_number.then(|| identifier_at(context.message, context.start));
-            Some((index, own.cloned().or_else(written)?))
+            match own {
+                Some(own) => Some((index, own.clone())),
+                None => is_number.then(|| (index, identifier_at(context.message, context.start))),
+            }
         });
 
         out.clear();

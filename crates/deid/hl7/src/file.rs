@@ -17,7 +17,6 @@ use medveil_deid_core::{merkle, pipeline};
 use crate::batch::{self, Batch, Event};
 use crate::clean::{Executor, PREFETCHED, Scratch};
 use crate::fault::{Fault, FileError, MessageError};
-use crate::fields::MessageFields;
 use crate::notices::Notices;
 use crate::people::{self, spec};
 use crate::records::{Block, Records};
@@ -85,9 +84,7 @@ pub fn deidentify(
             let spare = workers.lock().ok().and_then(|mut all| all.pop());
             let mut worker = spare.unwrap_or_else(|| Worker {
                 scratch: executor.scratch(),
-                visitor: visitors.as_ref().map(|visitor| {
-                    visitor(Box::new(MessageFields::new(&executor.rules, executor.letters)))
-                }),
+                visitor: visitors.as_ref().map(|visitor| visitor(Box::new(executor.fields()))),
             });
             let done = process(&block, terms, &mut worker, &spec);
             if let Ok(mut all) = workers.lock() {

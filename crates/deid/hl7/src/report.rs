@@ -23,9 +23,8 @@ impl Report {
     pub fn around(message: &Message<'_>, segments: &[Line], at: usize) -> Option<Report> {
         let own = segments.partition_point(|line| line.end <= at);
         let (subject, _) = text_field(message, segments.get(own)?)?;
-        let continues = |line: &&Line| text_field(message, line).is_some_and(|of| of.0 == subject);
-        let first = own - segments[..own].iter().rev().take_while(continues).count();
-        let count = segments[first..].iter().take_while(continues).count();
+        let first = own - count_lines(message, segments[..own].iter().rev(), subject);
+        let count = count_lines(message, segments[first..].iter(), subject);
 
         let marks = message.separators;
         let values: Vec<Range<usize>> = (segments[first..first + count].iter())
@@ -76,6 +75,16 @@ impl Report {
         cleaned.clone_into(&mut lines[first]);
         lines
     }
+}
+
+/// The number of consecutive segments that belong to the report with this subject.
+fn count_lines<'a>(
+    message: &Message<'_>,
+    segments: impl Iterator<Item = &'a Line>,
+    subject: [&[u8]; 2],
+) -> usize {
+    let texts = segments.map_while(|line| text_field(message, line));
+    texts.take_while(|(own, _)| *own == subject).count()
 }
 
 /// What the lines of one report have in common, and the field with a segment's text.

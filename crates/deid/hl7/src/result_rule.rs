@@ -7,7 +7,7 @@ use medveil_deid_core::kind::Kind;
 use crate::escape;
 use crate::message::Message;
 use crate::observation::{Observation, is_published_date, is_years, kind_of_code};
-use crate::people::pieces;
+use crate::people::{Pieces, pieces};
 use crate::rules::{Fate, Rules, ValueRule};
 
 /// Longer texts are left to the rule for free text, whatever their observation is.
@@ -53,14 +53,13 @@ impl ResultFields<'_> {
             return Choice::Settled(Treatment::Usual(unknown), asked);
         };
 
-        let rule_for = |kind| typed.for_kind(kind).unwrap_or(typed.declared);
         let declared = Choice::Settled(Treatment::Usual(typed.declared), None);
         match asked {
             Some(kind @ (Kind::Age | Kind::BirthDate)) => {
-                Choice::Settled(Treatment::Usual(rule_for(kind)), asked)
+                Choice::Settled(Treatment::Usual(typed.rule_for(kind)), asked)
             }
             _ if is_published => {
-                Choice::Settled(Treatment::Published(rule_for(Kind::EventDate)), None)
+                Choice::Settled(Treatment::Published(typed.rule_for(Kind::EventDate)), None)
             }
             _ if !typed.is_judged || typed.is_text && self.value.len() > MAX_TEXT_BYTES => declared,
             Some(kind) => Choice::Settled(self.treatment_as(kind, typed, rules), asked),
@@ -108,7 +107,7 @@ impl ResultFields<'_> {
         self.components(&self.unit).find(|unit| !unit.is_empty()).unwrap_or_default()
     }
 
-    fn components(&self, range: &Range<usize>) -> crate::people::Pieces<'_> {
+    fn components(&self, range: &Range<usize>) -> Pieces<'_> {
         pieces(self.message, range.clone(), self.message.separators.component)
     }
 
@@ -120,6 +119,10 @@ impl ResultFields<'_> {
 }
 
 impl ValueRule {
+    fn rule_for(&self, kind: Kind) -> u16 {
+        self.for_kind(kind).unwrap_or(self.declared)
+    }
+
     /// Whether the rule for laboratory values can treat this text as one.
     pub fn takes_result(&self, observation: &Observation, rules: &Rules) -> bool {
         let rule = self.for_kind(Kind::LaboratoryValue).filter(|_| self.is_text);

@@ -248,7 +248,7 @@ impl Rules {
         matches!(field.main().fate, Fate::Apply(action) if self.action(action).shifts)
     }
 
-    /// The first rule among a part's [filters](PartRule::filters) that drops the message of a value.
+    /// The first of a part's [filters](PartRule::filters) that drops the message of a value.
     pub(crate) fn dropping_rule(
         &self,
         filters: u16,

@@ -97,7 +97,7 @@ impl Walk<'_, '_> {
         Ok(())
     }
 
-    /// Cleans one of the [special fields](crate::rules::SegmentRule::special), or a field that recoding may remove.
+    /// Cleans a [special](crate::rules::SegmentRule::special) field, or one that recoding removes.
     fn special_field(
         &mut self,
         segment: &mut OpenSegment<'_>,

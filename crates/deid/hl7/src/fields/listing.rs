@@ -228,8 +228,8 @@ impl Lister<'_> {
         let ways = [part].into_iter().chain(others).map(|part| (part, decision(part, value).fate));
         let note = self.origins.add(origin, ways, self.source.message, self.rules);
 
-        let is_cleaned = self.origins.cleaner(&Field { note, ..Field::default() }, self.rules);
-        if duty != Duty::Derive || is_cleaned.is_none() {
+        let cleaner = self.origins.cleaner(&Field { note, ..Field::default() }, self.rules);
+        if duty != Duty::Derive || cleaner.is_none() {
             return (duty, note);
         }
         // Mere formatting has no text to clean, and invalid bytes cannot be cleaned.

@@ -5,6 +5,7 @@
 mod any_bytes;
 mod common;
 mod files;
+mod proofs;
 mod results;
 mod rules;
 mod samples;

@@ -1,9 +1,11 @@
-//! Runs of one file for tests.
+//! Runs of one file for tests. Each release is checked.
+
+pub mod proof;
 
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-use medveil_decisions::{FileAccount, Recorder};
+use medveil_decisions::{Decisions, FileAccount, Recorder};
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::file_keys::FileKeys;
@@ -55,6 +57,7 @@ pub fn plan(head: &str, rules: &[(&str, &str)]) -> Plan {
 pub struct Done {
     pub out: Vec<u8>,
     pub outcome: Outcome,
+    pub decisions: Decisions,
     #[allow(dead_code, reason = "not every test asks for them")]
     pub patients: Assessment,
 }
@@ -83,7 +86,11 @@ pub fn run_with(
     let recorder = Recorder::new(&study, SpillStore::temporary(1 << 20));
     let account = Some(FileAccount::new(&recorder, "file"));
     let outcome = deidentify(input, outgoing, &terms, &mut patients, account, job)?;
-    Ok(Done { out, outcome, patients: patients.finish() })
+
+    let decisions = proof::decisions(recorder);
+    let proof = proof::prove(executor, plan, [input, &out], &decisions);
+    assert!(proof.contradicted == 0, "{:?} in {}", proof.contradictions, out.escape_ascii());
+    Ok(Done { out, outcome, decisions, patients: patients.finish() })
 }
 
 /// The output for a text under a plan.
