@@ -10,7 +10,7 @@ use crate::common::{job, plan, proof, run_with, study};
 
 /// It has most of what the executor treats in a way of its own.
 const MESSAGE: &str = "MSH|^~\\&|LAB|H|||20240105||ORU^R01|C7001234|P|2.5\r\
-    PID|1||P7001234^^^H^PI~123456789^^^US^SS||Novak^Ottilie||19800102|F|||1 Elm St^^Salem^MA^01970\r\
+    PID|1||P7001234^^^H^PI~123456789^^^US^SS||Novak^Ottilie||19800102|F|||1 Elm^^Salem^MA^01970\r\
     PV1|1|I|CARD||||77^Haddad^Yusuf||||||||||||V5500123\r\
     DG1|1||I21.9^Infarction \\T\\ shock^I10||20240105|F\r\
     OBR|1||K660214|24323-8^Panel^LN|||20240105\r\
