@@ -49,8 +49,14 @@ pub trait FieldReader: Send {
         }
     }
 
-    /// The part of that input which a field gets once it is cleaned; `None` for all of it. A format
-    /// may clean several fields as one text.
+    /// The identifiers that the format [tells](Record::tell) its cleaner. No text may keep them.
+    /// `None` if they are the patient's fields of an identifying kind.
+    fn told(&mut self, _source: &[u8]) -> Option<Vec<(Kind, String)>> {
+        None
+    }
+
+    /// The part of a cleaned input that a field gets; `None` for all of it. A format may
+    /// clean several fields as one text.
     fn cleaned_part(&mut self, _field: SourceField<'_>, _cleaned: &str) -> Option<String> {
         None
     }

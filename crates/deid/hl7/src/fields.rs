@@ -24,6 +24,7 @@ use medveil_decisions::fields::{
 };
 use medveil_deid_core::action::Transform;
 use medveil_deid_core::identity::Mention;
+use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::Record;
 
 use self::origins::{Evaluation, Origins};
@@ -32,6 +33,7 @@ use self::segments::Lister;
 use self::values::Side;
 use crate::letters::Letters;
 use crate::message::{Line, Message, find_lines};
+use crate::named::named;
 use crate::report::Report;
 use crate::rules::Rules;
 use crate::separators::Separators;
@@ -155,6 +157,10 @@ impl FieldReader for MessageFields<'_> {
         let subject = origin.map(|(origin, message)| self.last.subject(origin.patient, &message));
         let subject = subject.filter(|subject| !subject.is_empty()).map(Cow::into_owned);
         CleanerInput { text, subject, exemption: Exemption::None }
+    }
+
+    fn told(&mut self, source: &[u8]) -> Option<Vec<(Kind, String)>> {
+        Some(named(&self.last.message(source)?, &self.last.lines))
     }
 
     fn cleaned_part(&mut self, field: SourceField<'_>, cleaned: &str) -> Option<String> {

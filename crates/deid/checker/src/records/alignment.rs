@@ -13,7 +13,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::Record;
 use medveil_treatment::labels::family_of_kind;
 
-use super::expected::Expected;
+use super::expected::{Expected, Report};
 use crate::Terms;
 use crate::labels::{Labelled, Variable, has_moved};
 use crate::proof::{Fault, Standing};
@@ -51,6 +51,10 @@ pub(super) struct Memory<'t> {
     pub(super) scratch: String,
     /// The source fields that are direct identifiers.
     pub(super) identifiers: Option<Vec<usize>>,
+    /// Whether the reader has told the record its identifiers, once it was asked.
+    pub(super) is_told: Option<bool>,
+    /// The last text of which a field got only a part.
+    pub(super) report: Option<Report>,
     variables: HashMap<(u32, Option<Kind>), Variable<'t>>,
     /// What labels were found to be worth, by place, source value, derived value and label.
     judged: HashMap<(u32, [String; 3]), Option<Standing>>,
@@ -80,6 +84,8 @@ impl Alignment<'_, '_> {
         memory.steps.clear();
         memory.derived.clear();
         memory.identifiers = None;
+        memory.is_told = None;
+        memory.report = None;
         memory.is_used.clear();
         memory.is_used.resize(source.len(), false);
         memory.expected.clear();

@@ -20,6 +20,14 @@ pub(super) enum Expected {
     Nothing,
 }
 
+/// A text that several fields share, so that it is proved once.
+pub(super) struct Report {
+    rule: Option<u16>,
+    subject: Option<String>,
+    text: String,
+    cleaned: String,
+}
+
 impl<'a> Alignment<'a, '_> {
     /// Each is derived at most once, and only if it is needed.
     pub(super) fn expected(&mut self, at: usize) -> Expected {
@@ -69,24 +77,42 @@ impl<'a> Alignment<'a, '_> {
             return Ok(Standing::Proved);
         }
 
-        let own = self.own_identifiers(at);
-        let subject = subject.as_deref().map(Secret);
-        let text = Text {
-            action: self.reader.cleaner(field.field).ok_or(Fault::Value)?,
-            cell: Cell { value: Secret(&text), subject, record: self.record, occurrence: 0 },
-            decisions: if is_unchanged && exemption == Exemption::Concept {
-                &[]
-            } else {
-                self.decisions
-            },
-            own: &own,
-            study: self.terms.study,
+        let rule = field.field.rule;
+        let known = self.memory.report.take_if(|report| {
+            report.rule == rule && report.subject == subject && report.text == text
+        });
+        let cleaned = match known {
+            Some(report) => report.cleaned,
+            None => {
+                let own = self.own_identifiers(at);
+                let subject = subject.as_deref().map(Secret);
+                let has_spans = !(is_unchanged && exemption == Exemption::Concept);
+                let text = Text {
+                    action: self.reader.cleaner(field.field).ok_or(Fault::Value)?,
+                    cell: Cell {
+                        value: Secret(&text),
+                        subject,
+                        record: self.record,
+                        occurrence: 0,
+                    },
+                    decisions: if has_spans { self.decisions } else { &[] },
+                    own: &own,
+                    study: self.terms.study,
+                };
+                if text.is_read_differently() {
+                    return Ok(Standing::Unproved);
+                }
+                text.cleaned()?.into_owned()
+            }
         };
-        if text.is_read_differently() {
-            return Ok(Standing::Unproved);
-        }
-        let cleaned = text.cleaned()?.into_owned();
-        let cleaned = self.reader.cleaned_part(field, &cleaned).unwrap_or(cleaned);
+
+        let cleaned = match self.reader.cleaned_part(field, &cleaned) {
+            Some(part) => {
+                self.memory.report = Some(Report { rule, subject, text, cleaned });
+                part
+            }
+            None => cleaned,
+        };
         match self.reader.shows(&cleaned, released) {
             true => Ok(Standing::Proved),
             false if is_unchanged => Err(Fault::Revealed),
@@ -96,6 +122,16 @@ impl<'a> Alignment<'a, '_> {
 
     /// The identifiers that the record itself has of a field's patient.
     fn own_identifiers(&mut self, at: usize) -> Vec<(Kind, &'a str)> {
+        let (record, reader) = (self.record, &mut *self.reader);
+        let is_told = self.memory.is_told.get_or_insert_with(|| {
+            reader.told(self.source).map(|told| record.tell(|| told)).is_some()
+        });
+        if *is_told {
+            // The cleaner searches for none of them if there are more.
+            let told = Some(record.told()).filter(|told| told.len() <= MOST_IDENTIFIERS);
+            return told.into_iter().flatten().map(|(kind, value)| (*kind, &**value)).collect();
+        }
+
         let fields = &self.fields.source;
         let is_identifier =
             |at: &usize| fields.field(*at).kind.map(Kind::class) == Some(Class::DirectIdentifier);
