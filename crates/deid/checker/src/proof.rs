@@ -16,6 +16,9 @@ pub struct Proof {
     pub stated: u64,
     /// The values that only the decisions of their run could prove.
     pub unproved: u64,
+    /// The parts of a release without decisions that no decision would excuse today. The rules of
+    /// its own version may, so they are no contradictions.
+    pub departures: u64,
     /// The files and places of the stated values.
     pub stated_places: BTreeSet<(String, String)>,
     /// The same for the unproved ones.
@@ -155,6 +158,8 @@ impl Proof {
                 self.contradict(site.file, Some(site.record), Some(site.place), fault);
             }
             Ok(_) | Err(_) => {
+                let may_be_decided = matches!(judgement, Ok(_) | Err(Fault::Missing | Fault::Span));
+                self.departures += u64::from(!may_be_decided);
                 self.unproved += 1;
                 note(&mut self.unproved_places, site);
             }
@@ -177,6 +182,7 @@ impl Proof {
         self.proved += other.proved;
         self.stated += other.stated;
         self.unproved += other.unproved;
+        self.departures += other.departures;
         self.contradicted += other.contradicted;
         self.stated_places.extend(other.stated_places);
         self.unproved_places.extend(other.unproved_places);

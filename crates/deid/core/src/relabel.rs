@@ -1,8 +1,7 @@
 //! How FHIR, HL7 v2, CDA and DICOM learn the labels of their visits.
 //!
 //! A format applies the rules, [flattens](crate::flat) the result, and then asks a [`Labeller`]
-//! about each value that describes a visit. It changes nothing on its own, so the answers alone let
-//! an auditor repeat a record.
+//! about each value that describes a visit. It changes nothing on its own.
 
 use std::sync::Arc;
 

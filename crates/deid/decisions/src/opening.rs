@@ -112,11 +112,8 @@ impl Opening {
 }
 
 impl Disclosed {
-    /// The records that have decisions, each after its file.
-    pub fn records(&self) -> impl Iterator<Item = (&str, &RecordDecisions)> {
-        self.0.files.iter().flat_map(|(name, file)| {
-            file.records.iter().map(move |record| (name.as_str(), &record.entry))
-        })
+    pub fn of_file(&self, path: &str) -> FileDecisions {
+        self.0.files.get(path).map(|file| file.decisions.clone()).unwrap_or_default()
     }
 
     pub fn of_record(&self, path: &str, record: u64) -> &[Decision] {

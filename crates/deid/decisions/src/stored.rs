@@ -167,6 +167,15 @@ impl RecordCursor {
     }
 }
 
+impl Iterator for RecordCursor {
+    type Item = Result<RecordDecisions, DecisionsError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let record = self.next.take()?;
+        Some(self.advance().map(|()| record))
+    }
+}
+
 impl Frames {
     fn at(frames: &Spooled, offset: u64) -> io::Result<Frames> {
         let mut content = frames.open();

@@ -6,11 +6,10 @@
 
 use std::collections::BTreeSet;
 use std::io::Read;
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 use foldhash::HashMap;
 use medveil_decisions::Decision;
-use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use memchr::memmem;
 
@@ -27,8 +26,6 @@ pub struct ConditionalReferences {
     searches: HashMap<String, HashMap<String, Target>>,
     count: usize,
     is_over_limit: bool,
-    /// The extract of a custodian's or an auditor's run, for its journal.
-    journaled: Option<Arc<Extract>>,
 }
 
 enum Target {
@@ -40,11 +37,6 @@ enum Target {
 impl ConditionalReferences {
     /// The highest number of different searches that are resolved.
     const LIMIT: usize = 1_000_000;
-
-    /// No searches yet. The targets are recorded in the extract's journal, or replayed from it.
-    pub fn journaled(extract: Option<Arc<Extract>>) -> Self {
-        Self { journaled: extract, ..Self::default() }
-    }
 
     /// Collects the searches in a file.
     ///
@@ -148,32 +140,17 @@ impl ConditionalReferences {
 
     /// The reference as `Type/id`, if the search would fail in the release.
     pub(super) fn literal(&self, reference: &str) -> Option<String> {
-        let found = match self.target(reference) {
+        match self.target(reference) {
             Some((ty, Target::Unique { id, loses_identifier: true })) => Some(format!("{ty}/{id}")),
             _ => None,
-        };
-        self.through_journal("reference", reference, found)
+        }
     }
 
     /// The id of the patient whom a search finds.
     pub(super) fn patient(&self, reference: &str) -> Option<String> {
-        let found = match self.target(reference) {
+        match self.target(reference) {
             Some(("Patient", Target::Unique { id, .. })) => Some(id.clone()),
             _ => None,
-        };
-        self.through_journal("subject", reference, found)
-    }
-
-    fn through_journal(
-        &self,
-        part: &str,
-        reference: &str,
-        found: Option<String>,
-    ) -> Option<String> {
-        let extract = self.journaled.as_ref().filter(|_| reference.contains("?identifier"));
-        match extract.and_then(|extract| extract.index().identifiers().journal()) {
-            Some(journal) => journal.substitute(("FHIR", part), reference, found.as_deref()),
-            None => found,
         }
     }
 

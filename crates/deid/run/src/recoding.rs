@@ -12,7 +12,6 @@ mod spans;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use medveil_deid_core::extract::Extract;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::job::Job;
@@ -157,9 +156,7 @@ impl PatientTable {
     pub(super) fn apply(
         self,
         found: Option<&Generalisation>,
-        name: &'static str,
         format: &mut dyn RecodableFormat,
-        extract: &Arc<Extract>,
         request: &Request<'_>,
     ) -> Result<RecodedPatients, DatasetError> {
         let labels = self.labels(found);
@@ -172,7 +169,7 @@ impl PatientTable {
             own.map(|at| self.attributes[*at].0).collect()
         };
         let warnings = vec![warning(&names(true), &names(false))];
-        install_labels(labels, name, format, extract, request)?;
+        install_labels(labels, format, request)?;
         Ok(RecodedPatients { is_blank, warnings })
     }
 
@@ -249,20 +246,6 @@ fn relabel(labels: &BTreeMap<PatientRow, Vec<String>>, patient: &str, values: &m
     }
 }
 
-/// Makes a format write the labels of the run that an auditor repeats, if that run had any.
-pub(super) fn replay(
-    name: &'static str,
-    format: &mut dyn RecodableFormat,
-    extract: &Arc<Extract>,
-    request: &Request<'_>,
-) -> Result<(), DatasetError> {
-    let journal = extract.index().identifiers().journal();
-    if journal.is_some_and(|journal| journal.replays_recoding(name)) {
-        install_labels(BTreeMap::new(), name, format, extract, request)?;
-    }
-    Ok(())
-}
-
 // INVARIANT: a format is bound for recoding only while it has a recoder.
 fn install(
     recoder: Option<Recoder>,
@@ -276,33 +259,11 @@ fn install(
 
 fn install_labels(
     labels: BTreeMap<PatientRow, Vec<String>>,
-    name: &'static str,
     format: &mut dyn RecodableFormat,
-    extract: &Arc<Extract>,
     request: &Request<'_>,
 ) -> Result<(), DatasetError> {
-    let extract = Arc::clone(extract);
-    if let Some(journal) = extract.index().identifiers().journal() {
-        journal.begin_recoding(name);
-    }
-    // An auditor's plan lacks `privacy.need`, so the journal's keys leave out what depends on it.
-    let is_as_needed = Vec::from_iter(
-        format
-            .attributes()
-            .iter()
-            .map(|(_, kind)| matches!(kind, Kind::Postcode | Kind::Occupation | Kind::Geography)),
-    );
-    let recoder: Recoder = Arc::new(move |patient: &str, values: &mut [String]| {
-        let Some(journal) = extract.index().identifiers().journal() else {
-            return relabel(&labels, patient, values);
-        };
-        let mut new = values.to_vec();
-        relabel(&labels, patient, &mut new);
-        for (value, _) in values.iter_mut().zip(&is_as_needed).filter(|(_, is)| **is) {
-            value.clear();
-        }
-        journal.recode(name, patient, values, |values| values.clone_from_slice(&new));
-    });
+    let recoder: Recoder =
+        Arc::new(move |patient: &str, values: &mut [String]| relabel(&labels, patient, values));
     install(Some(recoder), format, request)
 }
 

@@ -223,12 +223,8 @@ impl RecordFormats {
     }
 
     /// Gives each format the labeller for its name, if there is one.
-    pub(super) fn set_labellers(&mut self, labeller: impl Fn(&'static str) -> Option<Labeller>) {
-        for (name, format) in &mut self.0 {
-            if let Some(labeller) = labeller(name) {
-                format.set_labeller(labeller);
-            }
-        }
+    pub(super) fn set_labeller(&mut self, labeller: &Labeller) {
+        self.0.values_mut().for_each(|format| format.set_labeller(Arc::clone(labeller)));
     }
 
     /// Collects the rows of all that is released from now on.

@@ -17,7 +17,7 @@ use medveil_identifiers::{cell, name};
 use crate::block_patients::BlockPatients;
 use crate::bloom_filter::BloomFilter;
 use crate::identifier_set::IdentifierSet;
-use crate::journal::{Journal, Lookups};
+use crate::meaning::GroupShifts;
 use crate::parts::Packed;
 use crate::records::PatientRecords;
 use crate::sample::{SEED, hash, mix};
@@ -45,11 +45,13 @@ pub struct Identifiers {
     /// misses overlap only if many entries are written in one loop.
     new_prefixes: Vec<u64>,
     new_values: Vec<(u64, Kind)>,
-    journal: Option<Journal>,
+    is_for_selected_records: bool,
     /// `None` unless the run cleans texts with them.
     pub records: Option<PatientRecords>,
     /// The links between patients. Like the identifiers, they are those of a whole dataset.
     pub links: crate::meaning::GroupLinks,
+    /// The offsets that follow from those links, in a run on selected records.
+    pub group_shifts: GroupShifts,
 }
 
 /// An identifier in a text.
@@ -78,19 +80,20 @@ impl<'a> SecretColumn<'a> {
 }
 
 impl Identifiers {
-    /// Records the hits from now on.
+    /// States that these are a whole dataset's, of which a node releases some records.
     #[must_use]
-    pub fn recording(self) -> Identifiers {
-        Identifiers { journal: Some(Journal::default()), ..self }
+    pub fn for_selected_records(self) -> Identifiers {
+        Identifiers { is_for_selected_records: true, ..self }
     }
 
-    /// No identifiers, but the hits that another run has recorded.
-    pub fn replaying(lookups: Lookups) -> Identifiers {
-        Identifiers { journal: Some(Journal::replaying(lookups)), ..Identifiers::default() }
+    /// No identifiers, but the offsets that such a run has noted, for the check of single records.
+    pub fn of_group_shifts(group_shifts: GroupShifts) -> Identifiers {
+        Identifiers { group_shifts, ..Identifiers::default() }.for_selected_records()
     }
 
-    pub fn journal(&self) -> Option<&Journal> {
-        self.journal.as_ref()
+    /// Whether the run makes a node's release. Rows that a selection only reads have none of these.
+    pub fn is_for_selected_records(&self) -> bool {
+        self.is_for_selected_records
     }
 
     /// Prepares for the identifiers of so many bytes of input, with a filter of about `budget`
@@ -259,16 +262,12 @@ impl Identifiers {
     /// The first identifier in a text. `patient` is the text's patient, or empty.
     pub fn find(&self, text: &str, patient: &str) -> Option<Hit> {
         let owner = owner(patient);
-        let found = self.search(text, |state, span| {
+        self.search(text, |state, span| {
             let own =
                 || self.kind_of(mix(state, owner?)).filter(|_| is_unbroken(&text[span.clone()]));
             let kind = self.kind_of(state).or_else(own)?;
             (!is_figure(text, span.clone(), kind)).then_some(Hit { span, kind })
-        });
-        match &self.journal {
-            Some(journal) => journal.hit(text, patient, found),
-            None => found,
-        }
+        })
     }
 
     /// Whether a text may have an identifier, with any patient. It errs towards yes.
@@ -276,7 +275,6 @@ impl Identifiers {
         let may_be_value =
             |state| self.short_values.may_contain(state) || self.kind_of(state).is_some();
         self.search(text, |state, _| may_be_value(state).then_some(())).is_some()
-            || self.journal.as_ref().is_some_and(Journal::replays_hits)
     }
 
     pub(crate) fn kind_of(&self, hash: u64) -> Option<Kind> {

@@ -46,7 +46,6 @@
 //! | `index`, `joins`, `link_counts`, `common_dates`, `lifespans`, `period` | facts from all rows |
 //! | `parts` | profiles and indexes of partitions, and their merging |
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |
-//! | `journal` | results from other records, for an auditor of single ones |
 
 mod block_dates;
 mod block_keys;
@@ -71,7 +70,6 @@ mod index;
 mod infer;
 mod items;
 mod joins;
-mod journal;
 mod keys;
 mod layout;
 mod lifespans;
@@ -111,7 +109,6 @@ pub use identifiers::{Hit, Identifiers};
 pub use index::{Index, Indexer};
 pub use infer::Inference;
 pub use joins::Join;
-pub use journal::{Journal, Lookups};
 pub use layout::{CellRange, Header, Inclusion, StatedLayout};
 pub use link_counts::BrokenLink;
 pub use losses::AcceptedLoss;

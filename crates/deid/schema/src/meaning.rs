@@ -7,9 +7,11 @@
 //! | `rows` | finds what one row is |
 //! | `first_values`, `derivation`, `regression`, `hinges` | find columns that give back an age |
 //! | `groups` | finds related patients, and whose date shift they share |
+//! | `group_shifts` | the offsets that follow, for an auditor |
 
 mod derivation;
 mod first_values;
+mod group_shifts;
 mod groups;
 mod hinges;
 mod proposal;
@@ -22,6 +24,7 @@ use std::collections::BTreeSet;
 use medveil_identifiers::kind::Kind;
 use serde::{Deserialize, Serialize};
 
+pub use self::group_shifts::GroupShifts;
 pub use self::groups::{GroupLinks, LARGEST_GROUP, PatientGroup, ShiftOwners};
 pub use self::rows::RowCounts;
 pub use self::survey::{DerivedItems, Survey, SurveyConflict};

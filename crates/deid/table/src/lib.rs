@@ -104,8 +104,8 @@ pub use crate::gather::WantedFacts;
 pub use crate::generalise::Generalisation;
 pub use crate::linkage::{Tie, fingerprint_in};
 pub use crate::local::{
-    Band, Conflict, LabelCheck, Labelling, LocalRecoding, Observations, Recoder, Tightening,
-    Timelines, TraitOutcome, Waiting, WayOut,
+    Band, Conflict, Labelling, LocalRecoding, Observations, Recoder, Tightening, Timelines,
+    TraitOutcome, Waiting, WayOut,
 };
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::chunks::Chunks as ParquetChunks;

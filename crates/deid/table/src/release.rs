@@ -190,9 +190,6 @@ impl<'a> BlockExecutor<'a> {
                 ChosenRecoding::Local(_) => Withheld::Omitted,
             });
         }
-        if let Some(journal) = self.terms.journal(first) {
-            journal.frozen_labels(binding, rows, &mut done);
-        }
         amend(rows, &mut done);
         for (_, row) in done.refused.iter_mut().flatten() {
             *row = rows.origin.row_in_file(*row);

@@ -14,16 +14,11 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::{SEED, both, push, spread};
 use medveil_anonymity::tally::{FingerprintMap, under};
 use medveil_decisions::Emptied;
-use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::cell::text;
-use medveil_deid_core::study::NoiseKey;
 use medveil_identifiers::decimal::Decimal;
-use medveil_schema::Journal;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue};
-use crate::fingerprints::people;
-use crate::register::{FROZEN_LABEL, SharedLabels};
 use crate::summary::is_kept;
 use crate::transformed::{CellDecision, TransformedBlock};
 
@@ -167,7 +162,6 @@ impl ChangedNumbers {
         binding: &Binding,
         rows: &ColumnBlock,
         visits: &[u64],
-        journal: Option<BlockJournal<'_>>,
         done: &mut TransformedBlock,
     ) {
         for (name, of) in repeated {
@@ -192,89 +186,12 @@ impl ChangedNumbers {
                     cells.push((row, None));
                 }
             }
-            if let Some(journal) = journal {
-                for (row, released) in &cells {
-                    journal.substitute(name, *row, Some(released.unwrap_or_default()));
-                }
-            }
             for (row, released) in cells {
                 let why = released
                     .map_or(CellDecision::Emptied(Emptied::Repeated), |_| CellDecision::Copied);
                 done.decide((row, column), released.unwrap_or_default(), why);
             }
         }
-    }
-}
-
-/// The journal of a custodian's or an auditor's run, at one block of a table.
-#[derive(Clone, Copy)]
-pub(super) struct BlockJournal<'a> {
-    pub(super) journal: &'a Journal,
-    pub(super) file: &'a str,
-    /// Knows the place of each record in the whole file.
-    pub(super) noise: &'a NoiseKey,
-    pub(super) frozen: Option<&'a SharedLabels>,
-    /// The number of the block's first record.
-    pub(super) first: u64,
-}
-
-impl BlockJournal<'_> {
-    /// Replaces the repeated numbers as the audited run did. An auditor lacks the other tables.
-    pub(super) fn replay(self, binding: &Binding, rows: &ColumnBlock, done: &mut TransformedBlock) {
-        for name in self.journal.replayed_columns(self.file) {
-            let mut columns = binding.columns.iter();
-            let Some(column) = columns.position(|column| column.finding.name == name) else {
-                continue;
-            };
-            // The owner's statement counts only for a kept number.
-            let replace = |(row, cell): (usize, &str)| {
-                let changes = done.columns[column].as_ref();
-                number(cell)
-                    .filter(|_| changes.is_none_or(|new| matches!(new.get(row), NewValue::Kept)))?;
-                Some((row, self.substitute(name, row, None)?))
-                    .filter(|(_, new)| InlineText::new(new).is_some())
-            };
-            let released: Vec<_> = rows.column(column).enumerate().filter_map(replace).collect();
-            done.overwrite(rows, column, released.into_iter().map(|(row, new)| (row, new.into())));
-        }
-    }
-
-    /// Records or replays the labels of corrected patients. They need not cover the present values,
-    /// so an auditor would take them for forged.
-    pub(super) fn frozen_labels(
-        self,
-        binding: &Binding,
-        rows: &ColumnBlock,
-        done: &mut TransformedBlock,
-    ) {
-        let mut corrected = Vec::new();
-        if let Some(labels) = self.frozen {
-            let members = people(binding, rows).into_iter().map(|patient| labels.member(patient));
-            corrected.extend(
-                (0..).zip(members).filter_map(|(row, own)| own?.is_corrected.then_some(row)),
-            );
-        }
-        for &at in &binding.quasi_identifiers {
-            let name = format!("{}{FROZEN_LABEL}", binding.columns[at].finding.name);
-            // These need no statement, and none may excuse a raw value.
-            let counts = |row, label: &str| !["", SUPPRESSED, rows.text(row, at)].contains(&label);
-            for &row in &corrected {
-                let label = Some(done.released(binding, rows, row, at));
-                self.substitute(&name, row, label.filter(|label| counts(row, label)));
-            }
-            if self.journal.replayed_columns(self.file).any(|other| other == name) {
-                let stated = |row: usize| {
-                    let label = self.substitute(&name, row, None)?;
-                    counts(row, &label).then(|| (row, label.into()))
-                };
-                done.overwrite(rows, at, (0..rows.rows()).filter_map(stated));
-            }
-        }
-    }
-
-    fn substitute(self, column: &str, row: usize, found: Option<&str>) -> Option<String> {
-        let record = self.noise.place(self.first + row as u64);
-        self.journal.substitute((self.file, column), &record.to_string(), found)
     }
 }
 

@@ -35,7 +35,7 @@ use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue, StoredTable};
 use crate::fingerprints::{NO_ID, ids, patient_ids, patient_key, people};
 use crate::register::{Roll, RollCall, SharedLabels};
-use crate::repeated::{BlockJournal, ChangedNumbers, Repeated};
+use crate::repeated::{ChangedNumbers, Repeated};
 use crate::summary::Grain;
 use crate::transformed::{CellDecision, TransformedBlock};
 
@@ -74,17 +74,6 @@ impl<'a> Terms<'a> {
         let named =
             |name: &str| table.columns.iter().position(|column| column.finding.name == name);
         table.patient = table.patient.or_else(|| self.beside.patient.and_then(named));
-    }
-
-    /// The journal at the block that begins with record `first`, if the run keeps or replays one.
-    pub(super) fn journal(&self, first: u64) -> Option<BlockJournal<'a>> {
-        Some(BlockJournal {
-            journal: self.study.extract()?.index().identifiers().journal()?,
-            file: self.beside.file,
-            noise: &self.keys.noise,
-            frozen: self.beside.alike.and_then(|shared| shared.frozen.as_ref()),
-            first,
-        })
     }
 
     /// The place of the table's blocks between passes, if the run has one.
@@ -332,12 +321,8 @@ impl SharedFacts {
             self.merge_oldest(binding, rows, people, done);
             self.limit_noisy_records(terms.keys, binding, people, first, done);
         }
-        let journal = terms.journal(first);
         if let Some(visits) = &visits {
-            self.changed.replace_repeated(&repeated, binding, rows, visits, journal, done);
-        }
-        if let Some(journal) = journal {
-            journal.replay(binding, rows, done);
+            self.changed.replace_repeated(&repeated, binding, rows, visits, done);
         }
     }
 

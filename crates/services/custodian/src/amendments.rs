@@ -257,7 +257,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             amendments,
             open_questions: found.as_ref().map(|found| found.questions.len()),
             emptied_durations: found.map(|found| found.emptied_durations).unwrap_or_default(),
-            identifiers: Some(Arc::new(index.into_identifiers().recording())),
+            identifiers: Some(Arc::new(index.into_identifiers().for_selected_records())),
         })
     }
 

@@ -10,7 +10,8 @@
 //!  study of the label --HKDF (request, dataset)--> private key --> decisions of each version
 //! ```
 //!
-//! If the release was made with a list of known people, the commitment covers that list too.
+//! If the release was made with a list of known people, the commitment covers that list too. It
+//! also covers the root of the run's decisions.
 //!
 //! Each request has its own secrets. So an auditor who learns those of one release learns nothing
 //! about another release, nor about the leaves of the dataset. All versions of a release share
@@ -110,15 +111,23 @@ impl ReleaseKeys {
         study.with_private_key(key)
     }
 
-    /// The ledger's commitment to both secrets, and to the list. So an owner cannot explain a
-    /// changed text with a list that is made up after the challenge.
-    pub(crate) fn commitment(&self, release: ReleaseId, suite: Suite) -> Digest {
+    /// The ledger's commitment to both secrets, to the list, and to the root of the `decisions`.
+    /// So an owner cannot explain a change with anything that is made up after the challenge.
+    /// Releases of Medveil 0.4 have no decisions.
+    pub(crate) fn commitment(
+        &self,
+        release: ReleaseId,
+        suite: Suite,
+        decisions: Option<&Hash>,
+    ) -> Digest {
         let study = self.study(release, suite);
         let (key, seed) = (self.master().commitment(), study.seed_commitment());
-        match study.known_commitment() {
+        let secrets = match study.known_commitment() {
             None => Digest::of("medveil/release-seed/1", &[&key, &seed]),
             Some(list) => Digest::of("medveil/release-seed-and-list/1", &[&key, &seed, &list]),
-        }
+        };
+        decisions
+            .map_or(secrets, |root| Digest::of("medveil/release-decisions/1", &[&secrets.0, root]))
     }
 
     /// The order in which the records of a file are released, by their places in the source. `None`

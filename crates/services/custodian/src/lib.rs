@@ -12,7 +12,7 @@
 //!                          |                -> audit.answer
 //!                          +--> ordered     destroy the private copies -> destruction.attest
 //!
-//!  auditor: sealed openings --judge--> run the plan again on the opened rows, compare
+//!  auditor: sealed openings --judge--> check the opened rows against plan and decisions
 //!           -> audit.verdict
 //! ```
 //!
@@ -81,7 +81,7 @@
 //! | `destroy`, `prune` | destruction of releases and private copies; removal of old files |
 //! | `reason`, `temporary_refusals`, `error` | why a job ends, waits or fails |
 //! | `challenge_answer`, [`openings`] | the rows that an auditor is shown |
-//! | `proven_file` | their Merkle proofs |
+//! | `proven_file`, `stated_shifts` | their Merkle proofs; the date shifts of their groups |
 //! | `exclusions`, `proven_consents` | the evidence in place of rows that are withheld |
 //! | [`audit`] | the auditor's check of those rows |
 //! | [`selection`] | a request's criteria, period, tables and columns; feasibility counts |
@@ -171,6 +171,7 @@ mod shared_drugs;
 mod source;
 pub mod source_check;
 mod source_fault;
+mod stated_shifts;
 pub mod statement;
 pub mod store;
 mod temporary_refusals;

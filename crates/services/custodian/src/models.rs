@@ -1,8 +1,8 @@
 //! The registered models of a dataset's tables, fitted to a release.
 //!
-//! An auditor repeats single records. So the schema is never inferred from the cohort: it is the
+//! An auditor checks single records. So the schema is never inferred from the cohort: it is the
 //! registered one with its [amendments](crate::amendments). Whatever a run takes from other records
-//! is among its [`Facts`], of which the auditor gets those that the opened records need.
+//! is among its [`Facts`]. The auditor gets the decisions that follow from them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use crate::layout::{Layout, SchemaFile};
 use crate::project::precedent;
 use crate::records::patient_of;
 
-/// What the owner's run and the auditor's both know of the whole dataset.
+/// What the owner's run and the auditor's check both know of the whole dataset.
 pub(crate) struct Models {
     tables: Vec<Table>,
     index: Index,
@@ -37,7 +37,7 @@ pub(crate) struct Models {
 pub(crate) struct Facts {
     /// The patients of the rows that name only a visit or another key.
     pub(crate) owners: Owners,
-    /// The identifiers for the residual check, with the journal of the run.
+    /// The identifiers for the residual check, with the shifts of groups.
     pub(crate) identifiers: Option<Arc<Identifiers>>,
     /// The tables that are left out, each with the reason, for the report.
     pub(crate) omitted: Vec<(String, Message)>,

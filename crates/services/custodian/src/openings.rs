@@ -1,5 +1,5 @@
 //! The openings of a challenged release: the rows that the challenge drew, and everything that an
-//! auditor needs to run the plan on them again.
+//! auditor needs to check them.
 //!
 //! ```text
 //!  challenge: seed --+--> rows of the source (registered version)
@@ -9,13 +9,14 @@
 //!                           each: record, proof · the row it was made of: raw record, proof
 //!
 //!  with them: plan · key and seed of this release · leaf keys · headers · schema
+//!  the decisions about the run, and about the opened rows and their files, with proofs
 //!  for a row that must not leave: only its number, its fate and the ground for withholding it
 //!  if the plan links: for each released patient, who it is and the members' proven answers
 //!  if a drawn patient keeps the pseudonym of an earlier identity: that identity
 //!  if the release was made with a list of known people: that list
 //!  if the check has amended the schema: those changes, and the drawn patients whose ages go
 //!  if an opened row names only a visit: the rows that lead to its patient
-//!  if the run took results from other records: those that the opened rows need
+//!  if an opened patient shares the date shift of a group: that shift
 //!  all of it sealed to the auditor's key
 //! ```
 //!
@@ -28,9 +29,9 @@
 use std::io::{self, Read, Write};
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_decisions::Opening;
 use medveil_deid_core::merkle::Hash;
 use medveil_ledger::{AccountId, ChallengeId, Digest, ReleaseId};
-use medveil_schema::Lookups;
 use medveil_vault::committee::{BadSealKey, OneTimeSecret, SealKey, Sealed};
 use rand_core::CryptoRng;
 use zeroize::{Zeroize, Zeroizing};
@@ -40,6 +41,7 @@ use crate::exclusions::Exclusions;
 use crate::linkage::pins::Pins;
 use crate::register::OpenedRegister;
 use crate::selection::evidence::Evidence;
+use crate::stated_shifts::StatedShifts;
 
 /// The bytes of images, raw and released, after which no further draw is opened. Images are far
 /// larger than rows, and an answer is sealed and read as a whole.
@@ -164,7 +166,7 @@ pub struct Openings {
     pub source: Vec<OpenedFile>,
     /// The files of the release, in their order.
     pub output: Vec<OpenedFile>,
-    /// The columns that were generalised for the whole table, by file.
+    /// The generalised columns by file, in an answer of Medveil 0.4. Today they are decisions.
     pub generalised: Vec<(String, Vec<String>)>,
     /// The drawn rows of the source, in the order of the draw.
     pub rows: Vec<OpenedRow>,
@@ -192,21 +194,25 @@ const SELECTION: &[u8; 32] = b"medveil/openings/cohort-proof/1\n";
 /// The mark before amendments of the schema, as JSON. They precede all of these.
 const AMENDMENTS: &[u8; 32] = b"medveil/openings/schema-edits/1\n";
 
-/// The marks before the lookups of a run, as JSON, and before parent rows. They come first.
+/// The marks before the lookups that Medveil 0.4 has sent, as JSON, and before parent rows. They
+/// come first.
 const LOOKUPS: &[u8; 32] = b"medveil/openings/run-lookups/1\n\n";
 const PARENTS: &[u8; 32] = b"medveil/openings/parent-rows/1\n\n";
 
 /// The mark before pinned identities, which precede all of these.
 const PINS: &[u8; 32] = b"medveil/openings/pinned-links/1\n";
 
-/// The mark before exclusions, which precede all else. It also stands before the sealed bytes, and
-/// gives them another [`digest`]. An earlier version then gives no verdict on such an answer. It
-/// would otherwise fail to read it, and convict an honest owner.
+/// The mark before exclusions, which precede those. Medveil 0.4 also puts it before the sealed
+/// bytes.
 const EXCLUSIONS: &[u8; 32] = b"medveil/openings/withheld-row/1\n";
 
-/// The mark before the sealed bytes of an answer whose lookups may be too few for the engine that
-/// made the release. It gives them another [`digest`] too, so that this engine gives no verdict.
-const OTHER_LOOKUPS: &[u8; 32] = b"medveil/openings/other-lookups/1";
+/// The mark before the shifts of groups, which precede those.
+const SHIFTS: &[u8; 32] = b"medveil/openings/group-shifts/1\n";
+
+/// The mark before decisions, which precede all else. It also stands before the sealed bytes of
+/// every answer, and gives them another [`digest`]. Medveil 0.4 then gives no verdict. It repeats
+/// the run, so it would miss its lookups and convict an honest owner.
+const DECISIONS: &[u8; 32] = b"medveil/openings/run-decisions/1";
 
 /// A row through which rows of another table reach their patient.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -227,11 +233,11 @@ impl Drop for OpenedParent {
 /// What is sealed together with [`Openings`].
 #[derive(Default)]
 pub(crate) struct Attachments {
+    /// `None` if the release has not committed to any.
+    pub(crate) decisions: Option<Opening>,
+    pub(crate) shifts: StatedShifts,
     pub(crate) exclusions: Option<Exclusions>,
     pub(crate) pins: Pins,
-    pub(crate) lookups: Lookups,
-    /// Whether other rules than those of the release have chosen its `lookups`.
-    pub(crate) has_other_lookups: bool,
     pub(crate) parents: Vec<OpenedParent>,
     pub(crate) amendments: Amendments,
     pub(crate) selection: Option<Evidence>,
@@ -314,13 +320,7 @@ impl Openings {
     ) -> Result<Vec<u8>, BadSealKey> {
         let text = self.encode_with(attachments);
         let sealed = Sealed::seal(&SealKey(reader.0), PURPOSE, &self.challenge.0, &text, rng)?;
-        let mut bytes = Vec::new();
-        if attachments.has_other_lookups {
-            bytes.extend(OTHER_LOOKUPS);
-        }
-        if attachments.exclusions.is_some() {
-            bytes.extend(EXCLUSIONS);
-        }
+        let mut bytes = DECISIONS.to_vec();
         borsh::to_writer(&mut bytes, &sealed).expect("writing into memory does not fail");
         Ok(bytes)
     }
@@ -350,12 +350,13 @@ impl Openings {
         challenge: ChallengeId,
         secret: &OneTimeSecret,
     ) -> Result<(Self, Attachments), OpenError> {
-        let has_other_lookups = bytes.starts_with(OTHER_LOOKUPS);
-        let bytes = bytes.strip_prefix(OTHER_LOOKUPS).unwrap_or(bytes);
-        let bytes = bytes.strip_prefix(EXCLUSIONS).unwrap_or(bytes);
+        let bytes =
+            bytes.strip_prefix(DECISIONS).or(bytes.strip_prefix(EXCLUSIONS)).unwrap_or(bytes);
         let sealed: Sealed = borsh::from_slice(bytes).map_err(|_| OpenError::Sealed)?;
         let text = sealed.open(secret, PURPOSE, &challenge.0).ok_or(OpenError::Sealed)?;
         let mut rest = text.as_slice();
+        let decisions = read_marked(DECISIONS, &mut rest)?;
+        let shifts = read_marked(SHIFTS, &mut rest)?;
         let exclusions = read_marked(EXCLUSIONS, &mut rest)?;
         let pins = read_marked(PINS, &mut rest)?.unwrap_or_default();
         let lookups = read_marked::<String>(LOOKUPS, &mut rest)?;
@@ -364,10 +365,10 @@ impl Openings {
         let amendments = read_marked::<String>(AMENDMENTS, &mut rest)?;
         let amendments = amendments.as_deref().map(serde_json::from_str).transpose();
         let attachments = Attachments {
+            decisions,
+            shifts: shifts.or(lookups.map_err(|_| OpenError::Unreadable)?).unwrap_or_default(),
             exclusions,
             pins,
-            has_other_lookups,
-            lookups: lookups.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
             parents,
             amendments: amendments.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
             selection: read_marked(SELECTION, &mut rest)?,
@@ -378,21 +379,29 @@ impl Openings {
 
     fn encode_with(&self, attachments: &Attachments) -> Zeroizing<Vec<u8>> {
         let Attachments {
-            exclusions, pins, lookups, parents, amendments, selection, register, ..
+            decisions,
+            shifts,
+            exclusions,
+            pins,
+            parents,
+            amendments,
+            selection,
+            register,
         } = attachments;
+        let decisions = marked(DECISIONS, decisions.as_ref());
+        let shifts = marked(SHIFTS, Some(shifts).filter(|shifts| !shifts.is_empty()));
         let exclusions = marked(EXCLUSIONS, exclusions.as_ref());
         let pins = marked(PINS, Some(pins).filter(|pins| !pins.is_empty()));
-        let json = (!lookups.is_empty()).then(|| serde_json::json!(lookups).to_string());
-        let lookups = marked(LOOKUPS, json.as_ref());
         let parents = marked(PARENTS, Some(parents).filter(|parents| !parents.is_empty()));
         let json = (!amendments.is_empty()).then(|| serde_json::json!(amendments).to_string());
         let amendments = marked(AMENDMENTS, json.as_ref());
         let selection = marked(SELECTION, selection.as_ref());
         let register = marked(REGISTER, Some(register).filter(|register| !register.is_empty()));
         let parts = [
-            &exclusions[..],
+            &decisions[..],
+            &shifts,
+            &exclusions,
             &pins,
-            &lookups,
             &parents,
             &amendments,
             &selection,
@@ -421,7 +430,7 @@ impl Openings {
 /// The digest of sealed openings, which `audit.answer` puts on the ledger.
 pub fn digest(sealed: &[u8]) -> Digest {
     let purpose = match sealed.first_chunk() {
-        Some(OTHER_LOOKUPS) => "medveil/openings-digest/3",
+        Some(DECISIONS) => "medveil/openings-digest/3",
         Some(EXCLUSIONS) => "medveil/openings-digest/2",
         _ => "medveil/openings-digest/1",
     };

@@ -23,7 +23,7 @@ use medveil_ledger::encoding::Canonical as _;
 use medveil_ledger::state::custody::Custody;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::destruction::Destruction;
-use medveil_ledger::state::release::{Figures, Release};
+use medveil_ledger::state::release::{DECISION_RULES, Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{CustodyId, DatasetId, Digest, ObjectRef, Outcome, ReleaseId};
 use medveil_table::LocalRecoding;
@@ -212,10 +212,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Makes a version again that an earlier program has begun. It could answer no challenge.
     fn restart_without_decisions(&self, job: &mut Job) -> Result<(), JobError> {
         let (id, mut progress) = (ReleaseId(job.id), Progress::of(job)?);
-        if progress.figures.is_none()
-            || progress.handed_in
-            || self.decisions_path(id, job.version).exists()
-        {
+        if progress.figures.is_none() || self.decisions_path(id, job.version).exists() {
+            return Ok(());
+        }
+        // Its post may be on the way. Once decisions are demanded, it must not be sent again.
+        if progress.handed_in && self.rules()? < DECISION_RULES {
             return Ok(());
         }
         let posted = latest::<Release>(&self.ledger, &id)?;
@@ -457,7 +458,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             patients: cohort.patients,
             records: made.records,
             suppressed: made.suppressed,
-            seed: keys.commitment(id, plan.head.suite),
+            seed: keys.commitment(id, plan.head.suite, made.decisions_root.as_ref()),
             plan: grant.obligations.plan,
             engine: keys.engine(engine),
             risk_ppm,

@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use medveil_decisions::{Decision, Decisions, DecisionsError, Emptied};
 use medveil_deid_core::assess::{Assessment, Knowledge, Measurement};
 use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::detect::Language;
+use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::needs::UnmetNeeds;
 use medveil_deid_core::plan::{Knows, Plan};
 use medveil_deid_core::receipt::ENGINE;
@@ -18,9 +20,8 @@ use medveil_errors::Message;
 use medveil_ledger::{Digest, ReleaseId, Slug};
 use medveil_report::{FileReport, Report, unmet_needs};
 use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Settled};
-use medveil_schema::{Identifiers, Lookups};
+use medveil_schema::Identifiers;
 use medveil_scratch::{SealedNames, Storage};
-use medveil_table::register::FROZEN_LABEL;
 use medveil_table::{Hints, Job};
 use serde::{Deserialize, Serialize};
 
@@ -43,6 +44,7 @@ use crate::selection::refusal::Stop;
 use crate::selection::ways_out::WayOut;
 use crate::settings::Settings;
 use crate::source::Dataset;
+use crate::stated_shifts::StatedShifts;
 
 /// The private part of a release, which is not released. It is needed to open rows for an auditor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,8 +54,6 @@ pub(crate) struct Private {
     pub(crate) given: BTreeMap<String, RecordSet>,
     /// For each file, the positions among them of the records that the plan dropped.
     pub(crate) dropped: BTreeMap<String, Vec<u64>>,
-    /// For each file, the columns that a search generalised.
-    pub(crate) generalised: BTreeMap<String, Vec<String>>,
     /// For each released image, in the order of the new names, the number of its source record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) images: Vec<u64>,
@@ -62,9 +62,9 @@ pub(crate) struct Private {
     pub(crate) known: Option<String>,
     #[serde(default, skip_serializing_if = "Amendments::is_empty")]
     pub(crate) amendments: Amendments,
-    /// What the run took from other records than the one at hand.
-    #[serde(default, skip_serializing_if = "Lookups::is_empty")]
-    pub(crate) lookups: Lookups,
+    /// Medveil 0.4 has stored them among its lookups.
+    #[serde(default, alias = "lookups", skip_serializing_if = "StatedShifts::is_empty")]
+    pub(crate) group_shifts: StatedShifts,
     /// The patients whose linked pseudonyms do not follow from this version of the source.
     #[serde(default, skip_serializing_if = "Pins::is_empty")]
     pub(crate) pins: Pins,
@@ -83,6 +83,7 @@ impl Private {
 /// The result of a run.
 pub(crate) struct RunResult {
     pub(crate) root: Digest,
+    pub(crate) decisions_root: Option<Hash>,
     /// The number of patients that remain after the plan.
     pub(crate) patients: u64,
     pub(crate) records: u64,
@@ -163,12 +164,13 @@ pub(crate) fn run(
     let (released, Findings { measurement, register }) =
         deidentify(work.path(), &settled, facts, purpose, out, settings)
             .map_err(|reason| explain(reason, &unmet, purpose.scope))?;
-    let lookups = identifiers.and_then(|all| Some(all.journal()?.take())).unwrap_or_default();
+    let group_shifts = identifiers.map(|all| StatedShifts::take(&all.group_shifts));
     check_read_back(&released, out)?;
-    check_selected_numbers(&lookups, purpose.scope)?;
+    check_selected_numbers(&released, purpose, out)?;
     let given = given.into_iter().map(|(name, records)| (name, Arc::unwrap_or_clone(records)));
     let given = given.collect();
-    let private = Private { given, lookups, ..Private::default() };
+    let private =
+        Private { given, group_shifts: group_shifts.unwrap_or_default(), ..Private::default() };
     let mut result = measure(&released, purpose.plan, &measurement, private);
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
@@ -314,19 +316,29 @@ fn add_owners(
     })
 }
 
-fn failed(error: std::io::Error) -> Reason {
+fn failed(error: impl std::fmt::Display) -> Reason {
     Reason::PlanFailed { fault: error.to_string() }
 }
 
 /// Refuses a selection that reads a table with numbers which another table changes. It has seen
 /// them unchanged, so its result would reveal them.
-fn check_selected_numbers(lookups: &Lookups, scope: Scope<'_>) -> Result<(), Reason> {
-    let Some(selection) = scope.selection else { return Ok(()) };
+fn check_selected_numbers(
+    released: &Released,
+    purpose: &Purpose<'_>,
+    out: &Path,
+) -> Result<(), Reason> {
+    let Purpose { release, version, keys, scope, .. } = *purpose;
+    let Some((selection, root)) = scope.selection.zip(released.receipt.decisions_root) else {
+        return Ok(());
+    };
+    let study = keys.deciding(keys.study(release, released.receipt.suite), release, version);
+    let file = std::fs::File::open(out.join(medveil_decisions::FILE_NAME)).map_err(failed)?;
+    let decisions = Decisions::open(file, &study, &root.0).map_err(failed)?;
+
     let read = scope.schema.iter();
     let read = read.filter(|file| selection.decides_by(file) || selection.filters_rows(file));
-    for file in read {
-        let mut numbers = lookups.substituted().filter(|(_, name)| !name.ends_with(FROZEN_LABEL));
-        if let Some((path, column)) = numbers.find(|(path, _)| *path == file.path) {
+    for SchemaFile { path, .. } in read {
+        if let Some(column) = repeating_column(&decisions, path).map_err(failed)? {
             let fault = format!(
                 "{path}: `{column}` repeats numbers that the plan changes in another table, and \
                  the selection reads this one; give the column a rule"
@@ -335,6 +347,20 @@ fn check_selected_numbers(lookups: &Lookups, scope: Scope<'_>) -> Result<(), Rea
         }
     }
     Ok(())
+}
+
+/// A column of a table in which the run has replaced a number because another table changes it.
+fn repeating_column(decisions: &Decisions, path: &str) -> Result<Option<String>, DecisionsError> {
+    for record in decisions.records(path)? {
+        for decision in record?.decisions {
+            if let Decision::Copied { place, .. }
+            | Decision::Emptied { place, reason: Emptied::Repeated } = decision
+            {
+                return Ok(Some(place));
+            }
+        }
+    }
+    Ok(None)
 }
 
 /// Checks that released records can be told apart as they were written. Otherwise an auditor could
@@ -400,11 +426,35 @@ fn released_patients(dataset: &Dataset, patients: &RecordPatients, private: &Pri
 pub(crate) fn deidentify(
     input: &Path,
     settled: &BTreeMap<String, Settled>,
-    mut facts: Facts,
+    facts: Facts,
     purpose: &Purpose<'_>,
     out: &Path,
     settings: &Settings,
 ) -> Result<(Released, Findings), Reason> {
+    with_request(input, settled, facts, purpose, settings, |request, job| {
+        let outcome = dataset::deidentify_and_approve(request, out, true, job, &mut |_, _| Ok(()));
+        let outcome = outcome.map_err(|error| match error {
+            DatasetError::Refused { reasons, report, .. } => refusal(&reasons, &report, request),
+            other @ (DatasetError::Repeated { .. } | DatasetError::NoPopulation { .. }) => {
+                Reason::PlanRefused { fault: other.to_string() }
+            }
+            other => failed(other),
+        })?;
+        let register = outcome.delivered.map(|delivered| delivered.register);
+        Ok((outcome.released, Findings { measurement: outcome.measurement, register }))
+    })
+}
+
+/// Gives `work` the request for the files of a folder. The owner's run and the auditor's check
+/// thus have the same study and the same dictionary.
+pub(crate) fn with_request<T>(
+    input: &Path,
+    settled: &BTreeMap<String, Settled>,
+    mut facts: Facts,
+    purpose: &Purpose<'_>,
+    settings: &Settings,
+    work: impl FnOnce(&Request<'_>, &Job<'_>) -> T,
+) -> T {
     let Purpose { release, version, plan, models, scope, keys, codes, time_ms, handover } =
         *purpose;
     let suite = plan.head.suite;
@@ -441,16 +491,7 @@ pub(crate) fn deidentify(
         cancelled: &AtomicBool::new(false),
         progress: &|_| (),
     };
-    let outcome = dataset::deidentify_and_approve(&request, out, true, &job, &mut |_, _| Ok(()));
-    let outcome = outcome.map_err(|error| match error {
-        DatasetError::Refused { reasons, report, .. } => refusal(&reasons, &report, &request),
-        other @ (DatasetError::Repeated { .. } | DatasetError::NoPopulation { .. }) => {
-            Reason::PlanRefused { fault: other.to_string() }
-        }
-        other => Reason::PlanFailed { fault: other.to_string() },
-    })?;
-    let register = outcome.delivered.map(|delivered| delivered.register);
-    Ok((outcome.released, Findings { measurement: outcome.measurement, register }))
+    work(&request, &job)
 }
 
 /// Gives the reasons in English, the language of the log.
@@ -514,16 +555,9 @@ fn measure(
         .collect();
     let records: u64 = receipt.files.iter().map(|file| file.output.records).sum();
     let dropped: u64 = receipt.files.iter().map(|file| file.dropped).sum();
-    // An auditor finds for each image or resource whether it had to be withheld, so they need no
-    // limit.
-
-    let is_withheld = |format: Format| {
-        format.is_folder() || matches!(format, Format::FhirJson | Format::FhirNdjson)
-    };
-    let others = receipt
-        .files
-        .iter()
-        .filter(|file| !Format::described(&file.format).is_some_and(is_withheld));
+    let others = receipt.files.iter();
+    let others =
+        others.filter(|file| Format::described(&file.format).is_none_or(counts_as_suppressed));
     let suppressed: u64 = others.map(|file| file.dropped).sum();
     let utility = match kept.len() {
         // No table was measured, so the utility is the share of remaining records.
@@ -538,17 +572,10 @@ fn measure(
         .filter(|(_, all)| !all.is_empty())
         .map(|(name, all)| (name.clone(), all.clone()))
         .collect();
-    for file in &receipt.files {
-        let columns = file.search.iter().flat_map(|search| &search.columns);
-        let coarser: Vec<String> =
-            columns.filter(|column| column.level > 0).map(|column| column.column.clone()).collect();
-        if !coarser.is_empty() {
-            private.generalised.insert(file.path.clone(), coarser);
-        }
-    }
     let found_ppm = |knows| ppm_up(found(report, measurement, knows).unwrap_or(0.0)) as u32;
     RunResult {
         root: Digest(receipt.output_root),
+        decisions_root: receipt.decisions_root.map(|root| root.0),
         patients: 0,
         records,
         suppressed,
@@ -558,15 +585,16 @@ fn measure(
         // Rounded to twentieths. With exact figures, two versions would reveal the values of a
         // patient who has left, in columns that were changed.
         utility_ppm: (utility * 20.0).round() as u32 * 50_000,
-        epsilon: loss_of(released),
+        epsilon: ppm_up(report.record_loss.epsilon),
         private,
         register: None,
     }
 }
 
-/// The highest privacy loss from noise of a record, in millionths of epsilon.
-pub(crate) fn loss_of(released: &Released) -> u64 {
-    ppm_up(released.report.record_loss.epsilon)
+/// Whether the withheld records of a format are among the posted number. An auditor finds for each
+/// image or resource whether it had to be withheld, so they need no limit.
+pub(crate) fn counts_as_suppressed(format: Format) -> bool {
+    !format.is_folder() && !matches!(format, Format::FhirJson | Format::FhirNdjson)
 }
 
 /// Converts to millionths and rounds up, so that a limit is never exceeded by rounding. Errors in
@@ -578,7 +606,7 @@ fn ppm_up(share: f64) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::project::continuation::{is_repeated, mark, mark_patient_index};
+    use crate::project::continuation::{engine_name, mark, mark_patient_index};
 
     #[test]
     fn a_risk_is_rounded_up_and_a_whole_number_is_kept() {
@@ -590,8 +618,7 @@ mod tests {
     }
 
     #[test]
-    fn the_engine_s_name_is_a_slug_that_an_auditor_repeats() {
-        assert!(engine().as_str().starts_with("medveil-"));
-        assert!(is_repeated(&engine()) && is_repeated(&mark(mark_patient_index(engine()))));
+    fn the_engine_s_name_is_read_back_from_its_marked_slug() {
+        assert_eq!(engine_name(&mark(mark_patient_index(engine()))), ENGINE);
     }
 }

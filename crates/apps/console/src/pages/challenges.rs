@@ -137,9 +137,9 @@ fn check(look: &Look, id: &str, value: &Challenge) -> Markup {
     html! {
         h2 { (look.say("For the auditor: check the rows", "审计方：核验抽中的记录")) }
         p { (look.say(
-            "This command reruns the plan on the sample and records the verdict. Run it in the \
-             folder with the secret file:",
-            "以下命令对样本重新执行方案并提交结论，请在密钥文件所在目录运行："
+            "This command checks the sample against the plan and records the verdict. Run it \
+             in the folder with the secret file:",
+            "以下命令对照方案核验样本并提交结论，请在密钥文件所在目录运行："
         )) }
         pre .said {
             "chmod 600 " (secret) "\n"

@@ -11,6 +11,11 @@ use crate::id::{
 };
 use crate::refusal::refusals;
 
+/// The first edition of the rules in which every release commits to its decisions (REL-2). The
+/// ledger cannot look into a commitment, so auditors enforce this. The edition is that of the
+/// release's block, which no owner can choose.
+pub const DECISION_RULES: u64 = 6;
+
 /// The custodian's figures of a release.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -28,7 +33,7 @@ pub struct Figures {
     pub records: u64,
     /// The number of suppressed records.
     pub suppressed: u64,
-    /// The commitment to the seed of all random choices.
+    /// The commitment to the seed of all random choices, and to the run's decisions.
     pub seed: Digest,
     /// Digest of the plan that was applied.
     pub plan: Digest,

@@ -114,7 +114,10 @@ impl RecordCheck<'_> {
             Some(fault) if self.terms.is_recorded() => {
                 proof.contradict(self.file.path, Some(record.origin().1), None, fault);
             }
-            Some(_) => proof.unproved += 1,
+            Some(fault) => {
+                proof.unproved += 1;
+                proof.departures += u64::from(fault != Fault::MissingRecord);
+            }
             None => {}
         }
     }

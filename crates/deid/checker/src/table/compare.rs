@@ -83,6 +83,8 @@ impl<'a> TableComparison<'a> {
         }
         if !is_header && table.terms.is_recorded() {
             totals.findings.proof.contradict(table.file.path, None, None, Fault::Header);
+        } else if !is_header {
+            totals.findings.proof.departures += 1;
         }
 
         TableComparison {

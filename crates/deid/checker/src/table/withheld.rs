@@ -38,6 +38,8 @@ impl Block<'_> {
                     grounds.excluded[row] || grounds.by_rule[row] || grounds.by_patient[row];
                 if must_stay && self.table.terms.is_recorded() {
                     findings.proof.contradict(path, Some(record), None, Fault::NotWithheld);
+                } else if must_stay {
+                    findings.proof.departures += 1;
                 }
                 if let Some(patient) = patient.filter(|_| patient != last_patient) {
                     findings.census.note(Fact::Released(patient));

@@ -24,6 +24,7 @@ use std::sync::Arc;
 
 use medveil_schema::Period;
 use medveil_schema::dates::is_placeholder;
+use medveil_schema::meaning::GroupShifts;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -36,6 +37,7 @@ use crate::codes::CodeTable;
 use crate::extract::Extract;
 use crate::kind::{Kind, Text};
 use crate::linked_codes::digests;
+use crate::plan::Plan;
 use crate::study::{Prf, RecentPrf, Suite};
 
 /// Moves dates by the patient's offset.
@@ -195,13 +197,20 @@ impl SharedOffsets {
     }
 }
 
-/// Where a journal has the offsets of grouped patients, in place of a file and a column.
-const GROUP_SHIFTS: (&str, &str) = ("patient groups", "date shifts");
+impl Plan {
+    /// The keys under which a run notes the offsets that a patient has from a group.
+    pub fn group_shift_keys(&self, patient: &str) -> Vec<u64> {
+        let shifting = self.rules.iter().filter(|rule| rule.action.method().name == METHOD.name);
+        let shifts = shifting.filter_map(|rule| ShiftDate::from_action(&*rule.action));
+        shifts
+            .map(|shift| GroupShifts::key(patient, shift.max_days.into(), shift.keep_weekday))
+            .collect()
+    }
+}
 
 fn has_group_shifts(extract: &Extract) -> bool {
-    let journal = extract.index().identifiers().journal();
-    extract.index().shift_owners().is_some()
-        || journal.is_some_and(|all| all.replayed_columns(GROUP_SHIFTS.0).next().is_some())
+    let index = extract.index();
+    index.shift_owners().is_some() || !index.identifiers().group_shifts.is_empty()
 }
 
 impl Shifter {
@@ -211,12 +220,17 @@ impl Shifter {
         let patient = cell.subject?.identity();
         let owner = index.shift_owners().and_then(|owners| owners.get(&patient));
         let found = owner.map(|owner| self.offset(&self.prf.tag_of_identity(owner)));
-        let Some(journal) = index.identifiers().journal() else { return found };
+        if !index.identifiers().is_for_selected_records() {
+            return found;
+        }
 
-        let key = format!("{} {} {patient}", self.max_days, self.keep_weekday);
-        let found = found.map(|days| days.to_string());
-        let days: i32 = journal.substitute(GROUP_SHIFTS, &key, found.as_deref())?.parse().ok()?;
+        let noted = &index.identifiers().group_shifts;
+        let key = GroupShifts::key(&patient, self.max_days, self.keep_weekday);
+        if let Some(days) = found {
+            noted.note(key, days);
+        }
         // Another member may have supplied it.
+        let days = found.or_else(|| noted.get(key))?;
         (1..=self.max_days).contains(&u64::from(days.unsigned_abs())).then_some(days)
     }
 

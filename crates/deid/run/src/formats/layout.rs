@@ -134,11 +134,6 @@ pub trait RecordAccess: Debug + Sync {
         None
     }
 
-    /// Whether a released header is the expected one, after a search has generalised some columns.
-    fn headers_agree(&self, expected: &[u8], released: &[u8], _: &[String]) -> bool {
-        expected == released
-    }
-
     /// The cells of a record of a table, each `None` if it is null. `None` for invalid bytes.
     fn cells(&self, _: Layout, _: &[u8]) -> Option<Vec<Option<String>>> {
         None

@@ -115,20 +115,6 @@ impl RecordAccess for ParquetFiles {
         Some(columns(header)?.into_iter().map(|(name, _)| name.to_owned()).collect())
     }
 
-    /// A generalised column becomes text, unless its labels have the type of its values.
-    fn headers_agree(&self, expected: &[u8], released: &[u8], generalised: &[String]) -> bool {
-        let (Some(expected), Some(released)) = (columns(expected), columns(released)) else {
-            return false;
-        };
-        let coarser = |name: &str| generalised.iter().any(|column| column == name.trim());
-        // A dictionary gets wider keys.
-        let is_text = |of: &str| of == "text" || of.starts_with("dictionary(");
-        let agree = |(old, new): (&(&str, &str), &(&str, &str))| {
-            old == new || old.0 == new.0 && coarser(old.0) && is_text(new.1)
-        };
-        expected.len() == released.len() && expected.iter().zip(&released).all(agree)
-    }
-
     fn cells(&self, _: Layout, record: &[u8]) -> Option<Vec<Option<String>>> {
         // Nested and binary values are compared by their bytes, since they contain neither labels
         // nor noise.

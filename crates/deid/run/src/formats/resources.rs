@@ -124,7 +124,7 @@ impl FileFormat for FhirFiles {
     ) -> Result<Option<Box<dyn FormatReading>>, DatasetError> {
         let mut rules =
             FhirRules::new(request.plan, request.study, request.plan.recodes_locally())?;
-        rules.follow(resolve(ConditionalReferences::default(), sources, &rules, job)?);
+        rules.follow(resolve(sources, &rules, job)?);
         Ok(Some(Box::new(ResourceReading {
             rules,
             sources: sources.iter().map(|source| source.path.clone()).collect(),
@@ -371,18 +371,11 @@ impl RecordFormat for ResourceRun {
 
     fn prepare(
         &mut self,
-        request: &Request<'_>,
+        _: &Request<'_>,
         sources: &[&Source],
         job: &Job<'_>,
     ) -> Result<(), DatasetError> {
-        // An auditor can repeat single records only with the targets of a journal.
-        let extract = request.study.extract();
-        let journaled = extract.filter(|extract| extract.index().identifiers().journal().is_some());
-        if request.is_partial() && journaled.is_none() {
-            return Ok(());
-        }
-        let references = ConditionalReferences::journaled(journaled.cloned());
-        let references = resolve(references, sources, self.executor.rules(), job)?;
+        let references = resolve(sources, self.executor.rules(), job)?;
         self.warnings.extend(unresolved(&references));
         self.executor.follow(references);
         Ok(())
@@ -487,11 +480,11 @@ pub(super) fn has_hidden_text(source: &Source) -> bool {
 
 /// Finds the targets of the conditional references in all sources.
 fn resolve(
-    mut references: ConditionalReferences,
     sources: &[&Source],
     rules: &FhirRules,
     job: &Job<'_>,
 ) -> Result<ConditionalReferences, DatasetError> {
+    let mut references = ConditionalReferences::default();
     for source in sources.iter().filter(|source| !source.outline.lacks_searches) {
         references
             .collect(content(source)?, is_ndjson(source), job)

@@ -107,7 +107,7 @@ impl BoundTables {
                 })?;
             }
         }
-        if request.is_partial() && schema.extract.index().identifiers().journal().is_none() {
+        if request.is_partial() && !schema.extract.index().identifiers().is_for_selected_records() {
             refuse_repeated(&shared)?;
         }
         let grains: Vec<Grain> = looks.into_iter().map(|look| look.grain).collect();

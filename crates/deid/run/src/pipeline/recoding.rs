@@ -10,6 +10,7 @@ use std::sync::Arc;
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::relabel::{Fact, Labeller};
 use medveil_risk::{Breakdown, Linker};
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{Column, Table};
@@ -21,10 +22,10 @@ use crate::cluster;
 use crate::error::DatasetError;
 use crate::flattened::{FlatRecords, shifts_dates};
 use crate::formats::{Format, cda};
-use crate::recoding::{PatientTable, RecodedPatients, Spans, replay, title};
+use crate::recoding::{PatientTable, RecodedPatients, Spans, title};
 use crate::request::Request;
 use crate::succession::Succession;
-use crate::visits::{Labels, Visits, journal};
+use crate::visits::{Labels, Visits};
 
 /// After so many rehearsals the run gives up, and is refused. Classes may have to grow again after
 /// each restart.
@@ -77,16 +78,13 @@ impl<'a> Recoding<'a> {
         };
         if recodes {
             recoding.local = Some(recoding.solve(rehearse)?);
-        } else {
-            let schema = recoding.bound.schema;
-            for (name, format) in recoding.bound.formats.recodable() {
-                replay(name, format, &schema.extract, &schema.request())?;
-            }
         }
-        let Recoding { bound, labels, .. } = &mut recoding;
-        bound
-            .formats
-            .set_labellers(|name| journal::labeller(labels.clone(), name, &bound.schema.extract));
+        if let Some(labels) = recoding.labels.clone() {
+            let labeller: Labeller = Arc::new(move |keys: [&str; 2], fact: Fact, value: &str| {
+                labels.get(keys, fact, value)
+            });
+            recoding.bound.formats.set_labeller(&labeller);
+        }
         Ok(recoding)
     }
 
@@ -113,13 +111,7 @@ impl<'a> Recoding<'a> {
         for ((name, patients), (_, format)) in self.others.drain(..).zip(formats) {
             if has_tables && local.refusals().is_empty() {
                 let found = local.take(&title(name));
-                let recoded = patients.apply(
-                    found.as_ref(),
-                    name,
-                    format,
-                    &schema.extract,
-                    &schema.request(),
-                )?;
+                let recoded = patients.apply(found.as_ref(), format, &schema.request())?;
                 self.of_formats.insert(name, recoded);
             }
         }
@@ -320,8 +312,8 @@ impl<'a> Recoding<'a> {
     ) -> Result<(), DatasetError> {
         let schema = self.bound.schema;
         let (request, sources) = (&schema.request(), &schema.sources.files);
-        // An auditor can repeat single records only with the labels of a journal.
-        if request.is_partial() && schema.extract.index().identifiers().journal().is_none() {
+        // Other records than those of a node's release are never recoded.
+        if request.is_partial() && !schema.extract.index().identifiers().is_for_selected_records() {
             return Ok(());
         }
         let knows_visit = Knowledge::assumed_by(request.plan) == Knowledge::OneVisit;

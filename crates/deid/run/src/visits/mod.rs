@@ -1,9 +1,8 @@
 //! Brings the visits of FHIR, HL7 v2, CDA and DICOM into the local recoding of a run.
 //!
 //! Their [flattened](crate::flattened) rows are `observed` as further tables. The `labels` that
-//! these get answer the formats while they write, and a `journal` keeps the answers for auditors.
+//! these get answer the formats while they write.
 
-pub(crate) mod journal;
 mod labels;
 mod observed;
 
@@ -13,7 +12,7 @@ use medveil_words::Text;
 pub(crate) use self::labels::Labels;
 pub(crate) use self::observed::Visits;
 
-/// The name of a fact in reports and journals, and that of its table.
+/// The name of a fact in reports, and that of its table.
 fn name(fact: Fact) -> Text {
     match fact {
         Fact::Patient => Text::new("patients", "患者"),

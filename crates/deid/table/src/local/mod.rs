@@ -32,14 +32,12 @@
 //! | `shards`, `spill` | recode the demographics of a large cohort in parts, which wait in files |
 //! | `settings` | what the plan and the run ask of a recoding |
 //! | `frozen`, `returning` | keep the labels of a study's earlier deliveries |
-//! | `check` | tell an auditor whether a label can stand for a value |
 //! | `need` | advise when a needed column is lost |
 
 mod attributes;
 mod bands;
 mod births;
 mod categories;
-mod check;
 mod cohort;
 mod column;
 mod companions;
@@ -88,7 +86,6 @@ use medveil_risk::Place;
 use medveil_words::Words;
 
 pub use self::bands::{Band, Conflict, TraitOutcome, WayOut};
-pub use self::check::LabelCheck;
 use self::finish::LabelledTable;
 pub use self::frozen::{Labelling, Waiting};
 use self::group::SolvedTables;

@@ -31,9 +31,6 @@ pub use self::roll::{Roll, RollCall};
 pub use self::shown::Shown;
 pub use self::spellings::{CategoryChanges, CategoryColumn, Spellings};
 
-/// Ends the name of a column under which a journal has the labels of corrected patients.
-pub const FROZEN_LABEL: &str = " (frozen label)";
-
 #[derive(Default)]
 pub struct Register {
     /// The number of deliveries so far.

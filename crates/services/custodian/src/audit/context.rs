@@ -1,23 +1,22 @@
 //! The opened rows, with their proofs checked.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::merkle::{Hash, head_of_path, leaf};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_schema::Column;
 
-use super::compare::{Columns, label_check, names};
 use super::parents::KeyPatients;
-use super::rerun::Rerun;
-use super::variables::Variables;
 use crate::keys::ReleaseKeys;
 use crate::layout::{Layout, SchemaFile};
 use crate::openings::{OpenedFile, OpenedRecord, OpenedRow, Openings};
-use crate::plans::looks_at_table;
 use crate::records::patient_of;
 use crate::selection::Selection;
 use crate::source::place;
+
+/// Rows, by file and number.
+pub(super) type Places = BTreeSet<(usize, u64)>;
 
 /// An opened row that is proven to be in the source.
 pub(super) struct Row<'a> {
@@ -94,36 +93,12 @@ impl<'a> Context<'a> {
     pub(super) fn header(&self, file: usize) -> Option<&[u8]> {
         self.openings.source[file].header.as_ref().map(|header| header.record.as_slice())
     }
+}
 
-    pub(super) fn columns(&self, file: usize, rerun: Option<&Rerun>) -> Columns<'_> {
-        let of = |header: Option<&[u8]>| {
-            header.map_or(Vec::new(), |header| names(self.layouts[file], header))
-        };
-        let source = &self.openings.source[file];
-        let generalised = self.openings.generalised.iter().find(|(name, _)| *name == source.path);
-        // Without a search, nothing is generalised.
-        let listed = generalised.filter(|_| looks_at_table(&self.plan));
-        let listed = listed.map(|(_, columns)| columns.clone()).unwrap_or_default();
-        let (schema, mut released) =
-            (&self.schema[file], of(rerun.and_then(|rerun| rerun.header.as_deref())));
-        let mut raw = of(self.header(file));
-        let model = schema.model().filter(|_| looks_at_table(&self.plan));
-        let variables = model.and_then(|model| Variables::new(model, &released));
-        for names in [&mut raw, &mut released] {
-            names.extend(variables.iter().flat_map(Variables::names));
-        }
-        let check = label_check(&self.plan, schema, &released, &listed);
-        Columns {
-            raw,
-            variables,
-            released,
-            schema,
-            generalised: check
-                .as_ref()
-                .map_or(listed, |check| check.columns().map(str::to_owned).collect()),
-            local: check.zip(rerun.map(|rerun| rerun.day)),
-        }
-    }
+/// The names of the columns in a header.
+pub(super) fn names(layout: Layout, header: &[u8]) -> Vec<String> {
+    let names = layout.access().names(layout, header).unwrap_or_default();
+    names.into_iter().map(|name| name.trim().to_owned()).collect()
 }
 
 pub(super) fn sides(files: &[OpenedFile]) -> impl Iterator<Item = (&str, u64, Hash)> {

@@ -2,31 +2,30 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
 
+use medveil_decisions::{Disclosed, Opening};
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::linked_codes::LinkedCode;
-use medveil_deid_core::plan::{Knows, Plan};
-
+use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::day_of_run;
 use medveil_ledger::state::challenge::{Challenge, Verdict, row};
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::dataset::Dataset as Registered;
-use medveil_ledger::state::release::Release;
+use medveil_ledger::state::parameters::Parameters;
+use medveil_ledger::state::release::{DECISION_RULES, Release};
 use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{AccountId, ChallengeId, Digest, ReleaseId, Versioned};
 use medveil_protocol::document::Document;
-use medveil_schema::{Identifiers, table_name};
-use medveil_table::register::FROZEN_LABEL;
-use medveil_table::{LocalRecoding, Order};
+use medveil_schema::table_name;
+use medveil_table::Order;
 use medveil_vault::committee::OneTimeSecret;
 
-use super::compare::{Labels, RecordForms, compare, headers_agree, names};
-use super::context::{Context, Row, header_holds, sides};
+use super::context::{Context, Places, Row, header_holds, names, sides};
 use super::exclusions::{Circumstances, review};
+use super::fates::{self, Admitted};
 use super::links::proven_codes;
 use super::parents;
-use super::rerun::{Opened, Rerun, rerun};
+use super::parts::Checker;
 use super::selection::{Shown, repeat};
 use super::{AuditError, Checked, Fault, Finding, Judgement, MAX_FINDINGS, Soundness, Unproven};
 use crate::case::plan_for;
@@ -43,13 +42,9 @@ use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedRow, Openings, digest};
 use crate::persons::{Issuer, StoredIssuer as _};
-use crate::plans::{
-    by_record, looks_at_table, may_drop_patients, may_suppress, named_by, omits_entries,
-    suppression_limit,
-};
+use crate::plans::{named_by, omits_entries, suppression_limit};
 use crate::project::continuation;
 use crate::project::precedent::implied_precedent;
-
 use crate::proven_consents::{Claim, Moment, ProvenConsents, height_before};
 use crate::register::OpenedRegister;
 use crate::run::Purpose;
@@ -57,9 +52,6 @@ use crate::selection::Selection;
 use crate::selection::evidence::{MAX_ROWS, row_limit};
 use crate::selection::needs::with_needs;
 use crate::source::{place, root};
-
-/// Rows, by file and number.
-type Places = BTreeSet<(usize, u64)>;
 
 /// The verdicts, the gravest first. If there are several faults, the gravest one counts.
 const GRAVEST: [Verdict; 7] = [
@@ -72,17 +64,13 @@ const GRAVEST: [Verdict; 7] = [
     Verdict::ForeignNoise,
 ];
 
-/// If at least this many rows of a column are compared and all are wrong, another plan was used.
-/// Otherwise values were changed.
-const A_RULE: u64 = 5;
-
-/// Judges an answered challenge. Opens `sealed` with the secret of the challenge's key, applies the
-/// contract's plan to the rows, and compares the result. `scratch` is a folder that only the
-/// auditor can read, and nothing is left in it.
+/// Judges an answered challenge. Opens `sealed` with the secret of the challenge's key, and checks
+/// the rows against the contract's plan. `scratch` is a folder that only the auditor can read, and
+/// nothing is left in it.
 ///
 /// # Errors
-/// [`AuditError`] if there is nothing to judge, or another version must judge. A fault in an answer
-/// is a finding and not an error.
+/// [`AuditError`] if there is nothing to judge, or the release is too old for a verdict. A fault in
+/// an answer is a finding and not an error.
 pub fn judge(
     ledger: &dyn Reader,
     id: ChallengeId,
@@ -105,41 +93,26 @@ pub fn judge(
         differences: BTreeSet::new(),
         checked,
         draws,
-        has_unchecked_records: false,
+        unproven: BTreeSet::new(),
+        is_decided: case.needs_decisions,
         attachments: Attachments::default(),
     };
-    let mut unproven = Vec::new();
     match Openings::open_with(sealed, id, secret) {
         Err(_) => audit.find(Verdict::DroppedRows, Fault::Unreadable, None, None, None),
         Ok((openings, attachments)) => {
+            audit.is_decided |= attachments.decisions.is_some();
             audit.attachments = attachments;
             audit.check(&openings, scratch)?;
-            let columns = |(file, columns): &(String, Vec<String>)| {
-                columns
-                    .iter()
-                    .map(|column| Unproven { file: file.clone(), column: column.clone() })
-                    .collect::<Vec<_>>()
-            };
-            unproven = openings.generalised.iter().flat_map(columns).collect();
-            let lookups = &audit.attachments.lookups;
-            let recoded = lookups.recoded_formats().map(|format| (format, "demographics"));
-            let pinned = (!audit.attachments.pins.is_empty()).then_some(("linkage", "pseudonyms"));
-            let withdrawn = audit.has_unchecked_records.then_some(("consents", "withdrawn-since"));
-            let stated = recoded.chain(lookups.substituted()).chain(pinned).chain(withdrawn);
-            for (file, column) in stated {
-                unproven.push(Unproven { file: file.to_owned(), column: column.to_owned() });
-            }
         }
     }
 
-    // A correction may explain a difference, so only the engine that made a release can fail it for
-    // one.
-    if case.is_repeated() {
+    // A release without decisions has followed earlier rules, which may explain a difference.
+    if audit.is_decided {
         audit.findings.append(&mut audit.differences);
     } else if audit.findings.is_empty() && !audit.differences.is_empty() {
         return Err(AuditError::OtherRules { engine: case.posted.value.figures.engine });
     }
-    Ok(audit.conclude(id, unproven))
+    Ok(audit.conclude(id))
 }
 
 /// The ledger's records about a challenge.
@@ -152,13 +125,11 @@ struct Case {
     source: Registered,
     /// The release whose key this one continues.
     first: Option<ReleaseId>,
+    /// Whether it was posted under rules that demand decisions.
+    needs_decisions: bool,
 }
 
 impl Case {
-    fn is_repeated(&self) -> bool {
-        continuation::is_repeated(&self.posted.value.figures.engine)
-    }
-
     /// Whether the recipient has no earlier delivery under the same key.
     fn is_first(&self) -> bool {
         self.posted.version == 1 && self.first.is_none()
@@ -217,34 +188,16 @@ impl Case {
         let Contract { terms, standing, .. } = contract;
         let grant = Grant { request, terms, obligations, standing };
         let challenged_at = height_before(ledger, id)?;
-        Ok(Case { challenge, posted, challenged_at, grant, source, first })
+        // A block runs under the rules that the one before has left.
+        let parameters = at::<Parameters>(ledger, &(), then.saturating_sub(1))?;
+        let needs_decisions = parameters.is_some_and(|found| found.value.rules >= DECISION_RULES);
+        Ok(Case { challenge, posted, challenged_at, grant, source, first, needs_decisions })
     }
 }
 
 /// The number of records in all files. The sum is wide, since openings may contain any number.
 fn all_records(files: &[OpenedFile]) -> u128 {
     files.iter().map(|file| u128::from(file.records)).sum()
-}
-
-/// Whether the columns that are said to be generalised for the whole table can be: they must be
-/// quasi-identifiers of the plan.
-fn are_coarser(plan: &Plan, generalised: &[(String, Vec<String>)], schema: &[SchemaFile]) -> bool {
-    let privacy = plan.privacy.as_ref();
-    let named = privacy.map(|privacy| &privacy.quasi_identifiers).filter(|named| !named.is_empty());
-    let knows = privacy.and_then(|privacy| privacy.knows).unwrap_or(Knows::Demographics);
-    generalised.iter().all(|(file, columns)| {
-        let Some(kinds) =
-            schema.iter().find(|schema| schema.path == *file).map(|schema| schema.kinds())
-        else {
-            return false;
-        };
-        let is_quasi = |column: &String| match named {
-            Some(named) => named.contains(column),
-            None => kinds.get(column).copied().flatten().is_some_and(|kind| knows.of(kind)),
-        };
-        // Under local recoding, a column that is listed wrongly is compared like any other.
-        plan.recodes_locally() || looks_at_table(plan) && columns.iter().all(is_quasi)
-    })
 }
 
 /// The bytes of the opened images, raw and released. Each of them is checked, so an owner who makes
@@ -265,15 +218,16 @@ fn image_bytes(openings: &Openings, layouts: &[Layout]) -> u64 {
 struct Audit<'a> {
     ledger: &'a dyn Reader,
     case: &'a Case,
-    /// The faults that hold whichever engine made the release.
+    /// The faults that convict any release.
     findings: BTreeSet<Finding>,
-    /// Those that rest on what this engine makes of the plan.
+    /// Those that the rules of an earlier version may explain.
     differences: BTreeSet<Finding>,
     checked: Checked,
     /// The number of draws on each side that had to be opened.
     draws: u32,
-    /// Whether drawn records of the release were withheld, since their patients have withdrawn.
-    has_unchecked_records: bool,
+    unproven: BTreeSet<Unproven>,
+    /// Whether the release has decisions, or must have. The name of its engine never counts.
+    is_decided: bool,
     attachments: Attachments,
 }
 
@@ -302,6 +256,8 @@ impl<'c> Audit<'c> {
 
     fn check(&mut self, openings: &Openings, scratch: &Path) -> Result<(), AuditError> {
         let Some(context) = self.context(openings) else { return Ok(()) };
+        let is_plan_as_due = self.differences.is_empty();
+        let decisions = self.decisions(&context);
         let rows = self.rows(&context);
         self.check_order(&context, &rows);
         self.check_ties(&context, &rows);
@@ -332,13 +288,41 @@ impl<'c> Audit<'c> {
         consented.extend(&drugs);
         self.check_released(&context, &rows, &consented);
 
-        // Another engine's values would add nothing to a conviction.
-        if !self.findings.is_empty() && !self.case.is_repeated() {
+        // Values are judged against the plan and the decisions, so both must hold.
+        if !is_plan_as_due || self.is_decided && decisions.is_none() {
             return Ok(());
         }
-        let made = self.rerun_plan(&context, &rows, &may, codes.as_ref(), scratch)?;
-        self.check_fates(&context, &rows, (&may, &must), &made);
+        let models = Models::new(&context.schema, &context.plan, &openings.patient);
+        let purpose = self.case.purpose(self.ledger, &context, &models)?;
+        let checker = Checker {
+            context: &context,
+            purpose: &Purpose { codes: codes.as_ref(), ..purpose },
+            decisions: decisions.as_ref(),
+            shifts: &self.attachments.shifts,
+            scratch,
+        };
+        let admitted = Admitted { may: &may, must: &must };
+        let reviewed = fates::review(&checker, &rows, admitted, &self.case.posted.value.figures)?;
+        self.findings.extend(reviewed.findings);
+        self.differences.extend(reviewed.differences);
+        self.unproven.extend(reviewed.unproven);
+        let Checked { rows, outside, .. } = self.checked;
+        self.checked =
+            Checked { rows, outside: outside + reviewed.checked.outside, ..reviewed.checked };
         Ok(())
+    }
+
+    /// The run's decisions about the opened rows, if they are in the tree that was committed to.
+    fn decisions(&mut self, context: &Context<'_>) -> Option<Disclosed> {
+        let opening = self.attachments.decisions.take();
+        let disclosed = opening.and_then(|opening| opening.check(context.plan.head.suite).ok());
+        if self.is_decided && disclosed.is_none() {
+            self.find(Verdict::OtherPlan, Fault::Decisions, None, None, None);
+        }
+        if !self.attachments.shifts.is_empty() {
+            self.unproven.insert(Unproven::new("patient groups", "date shifts"));
+        }
+        disclosed
     }
 
     /// The decisions of the opened patients, and of those who are said to be excluded.
@@ -377,7 +361,9 @@ impl<'c> Audit<'c> {
         self.checked.rows += reviewed.accepted.len() as u64;
         self.checked.outside += reviewed.accepted.len() as u64;
         self.draws = self.draws.saturating_sub(reviewed.unchecked_draws);
-        self.has_unchecked_records = reviewed.unchecked_draws > 0;
+        if reviewed.unchecked_draws > 0 {
+            self.unproven.insert(Unproven::new("consents", "withdrawn-since"));
+        }
         Ok(())
     }
 
@@ -446,7 +432,8 @@ impl<'c> Audit<'c> {
         }
         if let Some(plan) = &plan {
             let suite = plan.head.suite;
-            if keys.commitment(challenge.release, suite) != figures.seed {
+            let decisions = self.attachments.decisions.as_ref().map(Opening::root);
+            if keys.commitment(challenge.release, suite, decisions) != figures.seed {
                 wrong.push((Verdict::ForeignNoise, Fault::Commitment));
             }
             let known = |file: &OpenedFile| {
@@ -462,17 +449,16 @@ impl<'c> Audit<'c> {
                 wrong.push((Verdict::AlteredValue, Fault::Output));
             }
         }
-        let mut different = Vec::new();
-        if plan.as_ref().is_some_and(|plan| !self.are_attachments_allowed(&schema, plan)) {
-            different.push((Verdict::OtherPlan, Fault::Plan));
+        // This must not keep the consents from being checked, whether it convicts or not.
+        if plan.as_ref().is_some_and(|plan| !self.are_amendments_allowed(&schema, plan)) {
+            self.differ(Verdict::OtherPlan, Fault::Plan, None, None);
         }
         self.attachments.amendments.apply(&mut schema);
         // An earlier engine states no precedent, since its plan implied one.
-        if let Some((plan, first)) = plan.as_ref().zip(schema.first_mut()) {
+        if let Some((plan, first)) = plan.as_ref().zip(schema.first_mut())
+            && !self.is_decided
+        {
             first.precedent.get_or_insert(implied_precedent(&self.case.posted.value, plan));
-        }
-        if plan.as_ref().is_some_and(|plan| !are_coarser(plan, &openings.generalised, &schema)) {
-            different.push((Verdict::OtherPlan, Fault::Header));
         }
         if image_bytes(openings, &layouts) >= IMAGE_BYTES {
             self.draws = self.draws.min(u32::try_from(openings.rows.len()).unwrap_or(u32::MAX));
@@ -484,12 +470,7 @@ impl<'c> Audit<'c> {
         for (verdict, fault) in &wrong {
             self.find(*verdict, *fault, None, None, None);
         }
-        for (verdict, fault) in &different {
-            self.differ(*verdict, *fault, None, None);
-        }
-        // A difference that does not convict must not keep the consents from being checked.
-        let is_convicted = !wrong.is_empty() || !different.is_empty() && self.case.is_repeated();
-        let plan = plan.filter(|_| !is_convicted)?;
+        let plan = plan.filter(|_| wrong.is_empty())?;
         let key_patients = BTreeMap::new();
         let mut context = Context {
             openings,
@@ -506,13 +487,10 @@ impl<'c> Audit<'c> {
     }
 
     /// Whether the plan leaves room for what the owner states beside the rows.
-    fn are_attachments_allowed(&self, schema: &[SchemaFile], plan: &Plan) -> bool {
-        let Attachments { amendments, lookups, .. } = &self.attachments;
-        let has_frozen_labels = lookups.substituted().any(|(_, name)| name.ends_with(FROZEN_LABEL));
+    fn are_amendments_allowed(&self, schema: &[SchemaFile], plan: &Plan) -> bool {
+        let amendments = &self.attachments.amendments;
         amendments.are_allowed(schema, plan)
             && !(amendments.has_precedent() && self.case.is_first())
-            && (lookups.recoded_formats().next().is_none() || plan.recodes_locally())
-            && (!has_frozen_labels || LocalRecoding::frozen_class_size(plan).is_some())
     }
 
     /// The drawn rows that are opened and in the source, each once.
@@ -711,8 +689,8 @@ impl<'c> Audit<'c> {
             self.case.challenge.release,
             source,
         )?;
-        // Another engine may have found another case. It is bound by the one that it states.
-        let case = if self.case.is_repeated() { due.case() } else { context.plan.case() };
+        // An earlier version may have found another case. It is bound by the one that it states.
+        let case = if self.is_decided { due.case() } else { context.plan.case() };
         let is_too_risky = case.is_some_and(|case| figures.risk_ppm > case.risk_ppm());
         let due = with_needs(due, context.selection.as_ref());
         if is_too_risky {
@@ -734,6 +712,9 @@ impl<'c> Audit<'c> {
         let is_first = self.case.is_first();
         self.attachments.pins.retain(|_, input| input.is_none() || !is_first);
         let pins = &self.attachments.pins;
+        if !pins.is_empty() {
+            self.unproven.insert(Unproven::new("linkage", "pseudonyms"));
+        }
         let proven = match study_of(&self.case.grant.terms) {
             Ok(study) => {
                 proven_codes(self.ledger, context, rows.values(), (study, &secrets), pins)?
@@ -859,56 +840,6 @@ impl<'c> Audit<'c> {
         Ok(admitted)
     }
 
-    /// Applies the plan to the rows that are in the release.
-    fn rerun_plan(
-        &mut self,
-        context: &Context<'_>,
-        rows: &BTreeMap<(usize, u64), Row<'_>>,
-        admitted: &BTreeSet<(usize, u64)>,
-        codes: Option<&Codes>,
-        scratch: &Path,
-    ) -> Result<BTreeMap<usize, Rerun>, AuditError> {
-        let plan = by_record(&context.plan);
-        let installed = plan.rules.iter().try_for_each(|rule| rule.action.check_installed());
-        installed.map_err(|error| AuditError::NotInstalled { cause: error.to_string() })?;
-        let models = Models::new(&context.schema, &plan, &context.openings.patient);
-        let purpose =
-            Purpose { plan: &plan, codes, ..self.case.purpose(self.ledger, context, &models)? };
-        let identifiers = &Arc::new(Identifiers::replaying(self.attachments.lookups.clone()));
-        let mut made = BTreeMap::new();
-        for (file, schema) in context.schema.iter().enumerate() {
-            let of_file = admitted.iter().filter(|(of, _)| *of == file);
-            let records: BTreeMap<u64, &[u8]> =
-                of_file.map(|at| (at.1, rows[at].opened.raw.record.as_slice())).collect();
-            if records.is_empty() {
-                continue;
-            }
-            self.checked.run_again += records.len() as u64;
-            let is_released =
-                |record: &u64| matches!(rows[&(file, *record)].opened.fate, Fate::Released { .. });
-            let patient = |record: &u64| Some((*record, context.patient(&rows[&(file, *record)])?));
-            let opened = Opened {
-                file: &context.openings.source[file],
-                schema,
-                layout: context.layouts[file],
-                released: records.keys().copied().filter(is_released).collect(),
-                patients: records.keys().filter_map(patient).collect(),
-                identifiers,
-                records,
-            };
-            match rerun(&opened, &purpose, scratch) {
-                Ok(rerun) => drop(made.insert(file, rerun)),
-                Err(reason) => {
-                    // If the plan fails on these rows, it would have failed on all of them. So
-                    // another plan was used.
-                    tracing::warn!(file = %schema.path, "the plan fails on opened rows: {reason}");
-                    self.differ(Verdict::OtherPlan, Fault::PlanFails, Some(&schema.path), None);
-                }
-            }
-        }
-        Ok(made)
-    }
-
     /// Checks that each row in the release has a consent and a grant, and is where it is said to
     /// be.
     fn check_released(
@@ -928,109 +859,7 @@ impl<'c> Audit<'c> {
         }
     }
 
-    /// Checks that each row was treated as required, and that its released record is right.
-    fn check_fates(
-        &mut self,
-        context: &Context<'_>,
-        rows: &BTreeMap<(usize, u64), Row<'_>>,
-        (may, must): (&Places, &Places),
-        made: &BTreeMap<usize, Rerun>,
-    ) {
-        for (file, schema) in context.schema.iter().enumerate() {
-            let name = schema.path.as_str();
-            let output = context.openings.output.iter().find(|output| output.path == name);
-            let rerun = made.get(&file);
-            let columns = context.columns(file, rerun);
-            let layout = context.layouts[file];
-            if let (Some(output), Some(rerun)) = (output, rerun) {
-                let released = output.header.as_ref().map(|header| header.record.as_slice());
-                if !headers_agree(layout, rerun.header.as_deref(), released, &columns.labelled()) {
-                    self.differ(Verdict::OtherPlan, Fault::Header, Some(name), None);
-                    continue;
-                }
-            }
-            if rerun.is_some_and(|rerun| rerun.epsilon > self.case.posted.value.figures.epsilon) {
-                self.differ(Verdict::OtherPlan, Fault::Loss, Some(name), None);
-            }
-            let (mut labels, mut compared) = (Labels::default(), 0);
-            let mut altered: BTreeMap<Option<String>, Vec<Finding>> = BTreeMap::new();
-            for (at, row) in rows.range((file, 0)..(file + 1, 0)) {
-                let number = Some(row.opened.row);
-                if !may.contains(at) {
-                    match row.opened.fate {
-                        Fate::Outside | Fate::Dropped => self.checked.outside += 1,
-                        // The criteria of a selection read what the plan makes of the rows.
-                        Fate::Released { .. } => {
-                            self.differ(Verdict::NoConsent, Fault::Consent, Some(name), number);
-                        }
-                    }
-                    continue;
-                }
-                let Some(rerun) = rerun else { continue };
-                let expected = rerun.records.get(&row.record).and_then(Option::as_ref);
-                match (&row.opened.fate, expected) {
-                    (Fate::Outside, _) if !must.contains(at) => self.checked.outside += 1,
-                    (Fate::Outside | Fate::Dropped, None) => self.checked.dropped += 1,
-                    // A search suppresses records of tables, and the records that belong to them in
-                    // other tables are left out too. A patient whom a rule drops loses all records.
-                    (Fate::Dropped, Some(_))
-                        if layout.is_table()
-                            && may_suppress(&context.plan, schema, context.schema.len())
-                            || may_drop_patients(&context.plan, &context.schema) =>
-                    {
-                        self.checked.suppressed += 1;
-                    }
-                    (Fate::Outside | Fate::Dropped, Some(_)) => {
-                        self.differ(Verdict::DroppedRows, Fault::LeftOut, Some(name), number);
-                    }
-                    (Fate::Released { .. }, None) => {
-                        self.differ(Verdict::OtherPlan, Fault::NotDropped, Some(name), number);
-                    }
-                    (Fate::Released { place, released }, Some(expected)) => {
-                        if !context.is_released(name, *place, released) {
-                            continue;
-                        }
-                        compared += 1;
-                        let forms = RecordForms {
-                            raw: &row.opened.raw.record,
-                            expected,
-                            released: &released.record,
-                        };
-                        for difference in
-                            compare(&context.plan, layout, &columns, &forms, &mut labels)
-                        {
-                            let finding = Finding {
-                                verdict: difference.verdict,
-                                fault: difference.fault,
-                                file: Some(name.to_owned()),
-                                row: number,
-                                column: difference.column.clone(),
-                            };
-                            altered.entry(difference.column).or_default().push(finding);
-                        }
-                    }
-                }
-            }
-            for mut findings in altered.into_values() {
-                let changed = |finding: &Finding| {
-                    finding.verdict == Verdict::AlteredValue && finding.fault == Fault::Value
-                };
-                // If every value of a column is wrong, it is a rule and not an edit.
-                if compared >= A_RULE
-                    && findings.len() as u64 == compared
-                    && findings.iter().all(changed)
-                {
-                    findings.iter_mut().for_each(|finding| finding.verdict = Verdict::OtherPlan);
-                }
-                self.differences.extend(findings);
-            }
-        }
-        if self.checked.suppressed > self.case.posted.value.figures.suppressed {
-            self.differ(Verdict::DroppedRows, Fault::Suppressed, None, None);
-        }
-    }
-
-    fn conclude(self, id: ChallengeId, unproven: Vec<Unproven>) -> Judgement {
+    fn conclude(self, id: ChallengeId) -> Judgement {
         let rank = |verdict: Verdict| GRAVEST.iter().position(|other| *other == verdict);
         let mut findings: Vec<Finding> = self.findings.into_iter().collect();
         findings.sort_by_key(|finding| rank(finding.verdict));
@@ -1044,34 +873,7 @@ impl<'c> Audit<'c> {
             findings,
             checked: self.checked,
             soundness: Soundness { rows: self.draws },
-            unproven,
+            unproven: self.unproven.into_iter().collect(),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_search_makes_coarser_what_the_plan_says_that_somebody_knows() {
-        let schema = r#"[{"path":"v.csv","format":"csv (utf-8, comma, header)","columns":[
-            {"name":"age","kind":"age"},{"name":"ward","kind":"department"},{"name":"sugar","kind":"laboratory-value"}]}]"#;
-        let schema = SchemaFile::parse(schema).unwrap();
-        let fits = |knows: &str, column: &str| {
-            let plan = format!(
-                "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\n[privacy]\n\
-                 models = [\"k=5\"]\nknows = \"{knows}\"\n"
-            );
-            are_coarser(
-                &Plan::from_toml(&plan).unwrap(),
-                &[("v.csv".into(), vec![column.into()])],
-                &schema,
-            )
-        };
-        assert!(fits("demographics", "age") && !fits("demographics", "ward"));
-        assert!(
-            fits("one-visit", "age") && fits("one-visit", "ward") && !fits("one-visit", "sugar")
-        );
     }
 }

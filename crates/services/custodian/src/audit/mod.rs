@@ -1,7 +1,8 @@
 //! The auditor's side: checks whether the opened rows lead to the released ones.
 //!
-//! [`judge`] applies the contract's plan again to the rows that the challenge drew, and compares
-//! the results. It reads the ledger, and takes the owner's word only for what is listed below.
+//! [`judge`] checks the rows that the challenge drew against the contract's plan, and against the
+//! decisions that the owner committed to before the draw. It repeats no run. It reads the ledger,
+//! and takes the owner's word only for what is listed below.
 //!
 //! # Limits of a verdict
 //! - *Samples.* Rows are drawn from both sides, and only these are checked. [`Soundness`] gives the
@@ -18,23 +19,19 @@
 //! - *Later withdrawals.* The rows of a patient who withdrew between the release and the challenge
 //!   are withheld too, with their released records. After one such withdrawal, a modified custodian
 //!   can hide any record of that version. [`Judgement::unproven`] says when a record was withheld.
-//! - *Engines.* A correction of the software may change the result of a plan for the same data. So
-//!   another engine's release passes if this one reproduces it, and otherwise there is no verdict
-//!   on its values: [`AuditError::OtherRules`]. The owner names the engine, so faults that need no
-//!   repetition convict under any name: those of consents, classes, proofs and commitments.
-//! - *The whole table.* The result of a search for k-anonymity depends on all records. For a
-//!   generalised column, rows show that the earlier rules were applied and that equal values got
-//!   equal labels. They do not show that the labels come from the search, or that a record had to
-//!   be suppressed. The holder of the release can count its classes, and so check k.
+//! - *Earlier releases.* One without decisions is convicted under ledger rules 6. Before them, it
+//!   is convicted for contradictions, and for faults of consents, classes, proofs and commitments.
+//!   [`Judgement::unproven`] lists what only decisions could prove. Where today's rules may be all
+//!   that differs, there is no verdict: [`AuditError::OtherRules`]. No engine's name excuses
+//!   anything.
+//! - *The whole table.* Rows show that a label stands for its value, and that a text is its source
+//!   with the stated spans replaced. They do not show that the search chose the label, or that the
+//!   detector found every name. The holder of the release can count its classes, and so check k.
 //!   [`Judgement::unproven`] lists these columns.
-//! - *Other records of a person.* A person who counts as one of the oldest in one record does so in
-//!   all. A person left out of one table is left out of the others. Numbers beyond a plan's
-//!   `contributions` are left out. Such treatment of a row is accepted, within the limit of
-//!   suppressed records.
-//! - *Lookups.* The owner states where a text has another record's identifier or detail, which
-//!   labels the patients of other formats than tables were given, and which values follow from
-//!   another record. Rows do not prove these statements, and [`Judgement::unproven`] lists the last
-//!   two. That a row which names only a visit has no patient cannot be checked.
+//! - *Other records.* A row that is withheld for the sake of others counts against the posted
+//!   number of suppressed records. The owner states the date shifts of groups, and
+//!   [`Judgement::unproven`] says so. That a row which names only a visit has no patient cannot be
+//!   checked.
 //! - *Selections.* Criteria are repeated on the rows that the owner opens for each drawn patient.
 //!   That a patient has no further rows can only be refuted by a drawn one.
 //! - *Linked pseudonyms.* They are checked against the members' proofs. The statement that no
@@ -42,19 +39,20 @@
 //!   pseudonym of an identity since corrected is not proven, and [`Judgement::unproven`] says so.
 //!
 //! `context.rs` checks the proofs, `links.rs` those of linkage, `parents.rs` those of visits,
-//! `exclusions.rs` the grounds of withheld rows, `rerun.rs` applies the plan, `compare.rs` compares
-//! the values, and `judge.rs` reaches the verdict.
+//! and `exclusions.rs` the grounds of withheld rows. `fates.rs` finds the rows for the checker,
+//! `parts.rs` hands them over, and `contradictions.rs` names its results. `judge.rs` reaches the
+//! verdict.
 
-mod compare;
 mod context;
+mod contradictions;
 mod exclusions;
+mod fates;
 mod judge;
 mod links;
 mod parents;
-pub(crate) mod rerun;
+mod parts;
 mod selection;
 mod soundness;
-mod variables;
 
 use medveil_ledger::action::AuditVerdict;
 use medveil_ledger::state::challenge::Verdict;
@@ -87,10 +85,10 @@ pub enum AuditError {
     /// The secret belongs to another challenge.
     #[error("the secret does not match the challenge's key")]
     OtherSecret,
-    /// Another engine made the release, and this one comes to other values. All else holds.
+    /// The release is too old to have decisions, and today's rules expect another. All else holds.
     #[error(
-        "the release was made by `{engine}`; its consents and proofs hold, but only that version \
-         can judge its values: audit it with that version"
+        "the release was made by `{engine}` and has no recorded decisions; its consents and proofs \
+         hold, but this version cannot judge the rest: challenge its next version"
     )]
     OtherRules {
         /// The engine that made it, as the ledger says.
@@ -122,8 +120,10 @@ pub enum Fault {
     Plan,
     /// The plan fails on the rows.
     PlanFails,
-    /// The key, the seed and the list of known people do not match the commitment.
+    /// The key, the seed, the list of known people and the decisions do not match the commitment.
     Commitment,
+    /// The release has no decisions although the rules demand them, or an opened one is not proven.
+    Decisions,
     /// The schema, the files or the roots of the source are not the registered ones.
     Source,
     /// The files or the roots of the release are not the posted ones.
@@ -153,8 +153,7 @@ pub enum Fault {
     Value,
     /// The noise of a record causes more privacy loss than was posted.
     Loss,
-    /// A label cannot stand for its value, or equal values got different labels in a column that
-    /// was generalised as a whole.
+    /// A label cannot stand for its value.
     Label,
     /// A record differs only in its form, such as quotes and line ends.
     Form,
@@ -185,7 +184,7 @@ pub struct Finding {
 pub struct Checked {
     /// Distinct rows of the source.
     pub rows: u64,
-    /// Rows to which the plan was applied again.
+    /// Rows that were checked against the plan.
     pub run_again: u64,
     /// Rows that are not in the release because consents or the request exclude them, and those of
     /// patients who have withdrawn since.
@@ -197,10 +196,10 @@ pub struct Checked {
 }
 
 /// A column that rows cannot prove completely.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Unproven {
     pub file: String,
-    /// The column, which was generalised for the whole table.
+    /// The column, or the place in a record of another format.
     pub column: String,
 }
 
@@ -224,6 +223,18 @@ pub struct Judgement {
 
 /// The most findings in a report.
 pub const MAX_FINDINGS: usize = 100;
+
+impl Finding {
+    fn new(verdict: Verdict, fault: Fault, file: Option<&str>) -> Finding {
+        Finding { verdict, fault, file: file.map(str::to_owned), row: None, column: None }
+    }
+}
+
+impl Unproven {
+    fn new(file: &str, column: &str) -> Unproven {
+        Unproven { file: file.to_owned(), column: column.to_owned() }
+    }
+}
 
 impl Judgement {
     /// The report. Its digest is posted on the ledger.

@@ -6,10 +6,10 @@ mod withholding;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::sync::Arc;
 use std::time::Instant;
 
 use chacha20::ChaCha20Rng;
+use medveil_decisions::{Decisions, Opening};
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::plan::Plan;
@@ -21,14 +21,12 @@ use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::{AccountId, ChallengeId, Digest, Outcome, ReleaseId, Versioned};
-use medveil_schema::{Identifiers, Journal, Lookups};
 use medveil_table::Order;
 use rand_core::SeedableRng as _;
 
 use self::draws::Draws;
 use self::withholding::{Screen, Ties, Withheld};
 use crate::amendments::Amendments;
-use crate::audit::rerun::{Opened, rerun};
 use crate::classes::scope::Scope;
 use crate::custodian::{Custodian, openings_file};
 use crate::error::{CustodianError, JobError, file_fault};
@@ -41,13 +39,11 @@ use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, at, latest, version};
 use crate::linkage::identities::{self, Identity};
 use crate::linkage::{pins, study_of};
-use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{
     Attachments, Fate, OpenedLinks, OpenedParent, OpenedRecord, OpenedRow, Openings, digest,
 };
 use crate::persons::{Issuer, StoredIssuer as _};
-use crate::plans::by_record;
 use crate::project::continuation::earlier_figures;
 use crate::proven_consents::{ProvenConsents, height_before};
 use crate::proven_file::ProvenFile;
@@ -56,10 +52,11 @@ use crate::record_patients::RecordPatients;
 use crate::records::Records;
 use crate::recovery::Objectors;
 use crate::register::OpenedRegister;
-use crate::run::{Private, Purpose};
+use crate::run::Private;
 use crate::selection::Selection;
 use crate::selection::evidence::{Evidence, deciding_rows, row_limit};
 use crate::source::{Dataset, place};
+use crate::stated_shifts::StatedShifts;
 use crate::vault::Vault;
 
 /// A file of a release, with the record of the source that each of its records comes from.
@@ -218,7 +215,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.disclosure(id, challenge, posted, &sides)?;
 
         // Everything else that names a patient follows from the opened rows.
-        let amendments = sides.amendments(&plan, &settings.patient, opened.iter())?;
+        let (amendments, shifts) = sides.statements(&plan, &settings.patient, &opened)?;
+        let keys = keys.knowing(sides.private.known.as_deref().map(KnownList::of_text));
+        let decisions = self.open_decisions(posted, (&receipt, &keys), &sides.given(&opened)?)?;
         let identities = plan.links().then(|| sides.identities(opened.iter())).transpose()?;
         let mut pins = std::mem::take(&mut sides.private.pins);
         pins.retain(|number, _| identities.as_ref().is_some_and(|all| all.contains_key(number)));
@@ -260,30 +259,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 .iter()
                 .map(|output| output.side.file(output_key, &sides.schema))
                 .collect(),
-            generalised: sides
-                .private
-                .generalised
-                .iter()
-                .map(|(name, columns)| (name.clone(), columns.clone()))
-                .collect(),
+            generalised: Vec::new(),
             rows,
             made_of,
             links,
             known: sides.private.known.take(),
         };
-        // Where the rules have changed, the release's own engine may need lookups that this one
-        // does not, and would convict for their absence.
-        let has_other_lookups =
-            !sides.private.lookups.is_empty() && !receipt.has_cumulative_classes();
-        let lookups = self.needed_lookups(&openings, &withheld, posted, &plan, &mut sides)?;
-        // Earlier versions can still judge an answer that withholds nothing.
-        let exclusions =
-            Some(exclusions).filter(|it| !it.grounds.is_empty() || selection.is_some());
         let attachments = Attachments {
-            exclusions,
+            decisions,
+            shifts,
+            exclusions: Some(exclusions),
             pins,
-            lookups,
-            has_other_lookups,
             parents,
             amendments,
             selection,
@@ -370,64 +356,24 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(Disclosure { draws, withheld, opened, selection, exclusions, register })
     }
 
-    /// The lookups of the release's run that an auditor needs. Repeating the run on the opened rows
-    /// shows which they are, so nothing about other rows is disclosed.
-    fn needed_lookups(
+    /// Proves the stored decisions about the `wanted` records; `None` for a release that has not
+    /// committed to any.
+    fn open_decisions(
         &self,
-        openings: &Openings,
-        withheld: &Withheld,
         posted: &Versioned<Release>,
-        plan: &Plan,
-        sides: &mut Sides,
-    ) -> Result<Lookups, JobError> {
-        let all = std::mem::take(&mut sides.private.lookups);
-        let Some(grant) = self.grant_of(posted)?.filter(|_| !all.is_empty()) else {
-            return Ok(Lookups::default());
-        };
-        let (identifiers, plan) = (&Arc::new(Identifiers::replaying(all)), &by_record(plan));
-        let (ask, mut schema) = (&grant.request.ask, sides.schema.clone());
-        sides.private.amendments.apply(&mut schema);
-        let (selection, patient) = (self.selection(posted.value.request, ask)?, &openings.patient);
-        let codes = plan.links().then(|| Codes { known: Vec::new(), may_lack: true });
-        let known = openings.known.as_deref().map(KnownList::of_text);
-        let selection = selection.as_ref();
-        let purpose = Purpose {
-            handover: None,
-            release: openings.release,
-            version: posted.version,
-            plan,
-            models: &Models::new(&schema, plan, patient),
-            scope: Scope { granted: &ask.classes, schema: &schema, patient, selection },
-            keys: &ReleaseKeys::new(openings.key, openings.seed).knowing(known),
-            codes: codes.as_ref(),
-            time_ms: self.ledger.time_ms(posted.value.figures.cohort_at)?,
-        };
-        let mut files = BTreeMap::<usize, BTreeMap<u64, &[u8]>>::new();
-        let rows = openings.rows.iter().chain(openings.made_of.iter().flatten());
-        for opened in rows.filter(|it| it.fate != Fate::Outside && !withheld.contains(it.row)) {
-            let (file, record) = sides.place(opened.row)?;
-            files.entry(file).or_default().insert(record, &opened.raw.record);
-        }
-        // If the custodian is killed, its next start removes this folder by its prefix.
-        let scratch = tempfile::Builder::new().prefix("run-").tempdir_in(&self.settings.folder);
-        let scratch = scratch.map_err(file_fault(&self.settings.folder))?;
-        for (file, records) in files {
-            let patient = |at: &u64| Some((*at, sides.patients.get(file, *at)?.to_owned()));
-            let opened = Opened {
-                file: &openings.source[file],
-                schema: &schema[file],
-                layout: sides.source[file].records.layout,
-                released: records.keys().copied().collect(),
-                patients: records.keys().filter_map(patient).collect(),
-                identifiers,
-                records,
-            };
-            // A late answer would count against the owner, so the auditor is left to judge.
-            if let Err(reason) = rerun(&opened, &purpose, scratch.path()) {
-                tracing::warn!("the plan fails on opened rows: {reason}");
-            }
-        }
-        Ok(identifiers.journal().map(Journal::take).unwrap_or_default())
+        (receipt, keys): (&Receipt, &ReleaseKeys),
+        wanted: &BTreeMap<String, BTreeSet<u64>>,
+    ) -> Result<Option<Opening>, JobError> {
+        let release = ReleaseId::derive(posted.value.request, posted.value.dataset);
+        // Only the ledger tells whether the release has committed to decisions.
+        let is_bound = posted.value.figures.seed != keys.commitment(release, receipt.suite, None);
+        let Some(root) = receipt.decisions_root.filter(|_| is_bound) else { return Ok(None) };
+
+        let study = keys.deciding(keys.study(release, receipt.suite), release, posted.version);
+        let file = fs::File::open(self.decisions_path(release, posted.version));
+        let opening = Decisions::open(file.map_err(|_| Reason::Destroyed)?, &study, &root.0)
+            .and_then(|decisions| Opening::new(&decisions, &study, wanted));
+        Ok(Some(opening.map_err(|error| Reason::PlanFailed { fault: error.to_string() })?))
     }
 
     /// The proofs of these patients' linked pseudonyms. Their rows must be open.
@@ -563,34 +509,53 @@ impl Sides {
         places.filter_map(|(file, record)| self.patients.get(file, record))
     }
 
-    /// The release's amendments, with only the patients of these rows.
-    fn amendments<'a>(
+    /// The release's amendments and the shifts of its groups, with only the patients of these rows.
+    fn statements(
         &self,
         plan: &Plan,
         patient: &str,
-        rows: impl Iterator<Item = &'a u64> + Clone,
-    ) -> Result<Amendments, Reason> {
-        let mut amendments = self.private.amendments.clone();
-        if !amendments.names_patients() {
-            return Ok(amendments);
+        rows: &[u64],
+    ) -> Result<(Amendments, StatedShifts), Reason> {
+        let Private { amendments, group_shifts, .. } = &self.private;
+        let mut amendments = amendments.clone();
+        if !amendments.names_patients() && group_shifts.is_empty() {
+            return Ok((amendments, StatedShifts::default()));
         }
         let mut schema = self.schema.clone();
         amendments.apply(&mut schema);
         let (models, mut drawn) = (Models::new(&schema, plan, patient), BTreeSet::new());
+
+        // A table names its patients by the key of its model, which need not be that of consents.
+        let mut subjects =
+            BTreeSet::from_iter(self.patients_of(rows.iter().copied()).map(String::from));
         for (at, side) in self.source.iter().enumerate() {
             let Some(key) = models.patient_key(&side.records.name) else { continue };
-            let places = rows.clone().filter_map(|row| self.place(*row).ok());
+            let places = rows.iter().filter_map(|row| self.place(*row).ok());
             let records = places.filter(|(file, _)| *file == at).map(|(_, record)| record);
-            if models.through(&side.records.name).is_some() {
-                drawn
-                    .extend(records.filter_map(|row| self.patients.get(at, row)).map(String::from));
-                continue;
-            }
-            let ids = side.records.patients(&key.name)?;
-            drawn.extend(records.filter_map(|record| ids.get(record as usize)?.clone()));
+            let ids: Vec<String> = if models.through(&side.records.name).is_some() {
+                records.filter_map(|row| self.patients.get(at, row)).map(String::from).collect()
+            } else {
+                let ids = side.records.patients(&key.name)?;
+                records.filter_map(|record| ids.get(record as usize)?.clone()).collect()
+            };
+            subjects.extend(ids.iter().map(|id| key.identity(id).into_owned()));
+            drawn.extend(ids);
         }
         amendments.keep_patients(&drawn);
-        Ok(amendments)
+        subjects.append(&mut drawn);
+        Ok((amendments, group_shifts.of_patients(plan, &subjects)))
+    }
+
+    /// Those of these rows that the run was given, as record numbers by file.
+    fn given(&self, rows: &[u64]) -> Result<BTreeMap<String, BTreeSet<u64>>, Reason> {
+        let mut given = BTreeMap::<String, BTreeSet<u64>>::new();
+        for row in rows {
+            let (file, record) = self.place(*row)?;
+            if !matches!(self.fate(file, record), RowFate::Outside) {
+                given.entry(self.source[file].records.name.clone()).or_default().insert(record);
+            }
+        }
+        Ok(given)
     }
 
     /// The file and the record number of a row of the source.

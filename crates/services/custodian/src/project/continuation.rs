@@ -4,7 +4,6 @@
 //! would narrow it down. All of this follows from the ledger, so an auditor and a restored node
 //! find the same key.
 
-use medveil_deid_core::receipt::repeats;
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::state::exposure::{self, Exposure};
 use medveil_ledger::state::release::{Figures, Release};
@@ -150,11 +149,6 @@ pub(crate) fn mark_patient_index(engine: Slug) -> Slug {
 /// The name of the engine that made a release, as its receipt has it.
 pub(crate) fn engine_name(engine: &Slug) -> String {
     unmarked(engine).replacen('-', " ", 1).replacen('-', ".", 2)
-}
-
-/// Whether this program gives the same results as the engine that a release names.
-pub(crate) fn is_repeated(engine: &Slug) -> bool {
-    repeats(unmarked(engine))
 }
 
 fn unmarked(engine: &Slug) -> &str {

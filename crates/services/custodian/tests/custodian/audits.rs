@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use medveil_custodian::audit::{AuditError, Fault, judge};
 use medveil_custodian::*;
+use medveil_decisions::{Decision, Withheld};
 use medveil_ledger::action::*;
 use medveil_ledger::state::challenge::{Challenge, Verdict};
 use medveil_ledger::*;
@@ -350,7 +351,7 @@ fn of_a_table_wide_plan_it_is_said_what_rows_do_not_show() {
         let unproven: Vec<&str> =
             found.unproven.iter().map(|column| column.column.as_str()).collect();
         assert_eq!(unproven, ["age"]);
-        // Rows do show that equal values have equal labels.
+        // Rows do show that a label stands for its value.
         let (world, request) = cheating_with(K_ANONYMOUS, name, 40, |output, _| {
             for line in output.lines.iter_mut().skip(1).step_by(3) {
                 let (rest, stage) = line.rsplit_once(',').unwrap();
@@ -391,6 +392,10 @@ fn rows_that_a_search_is_said_to_have_suppressed_are_counted() {
             }
         }
         assert!(dropped.len() > before.len() + 10);
+        let records = &mut output.decisions.as_mut().unwrap().records;
+        for place in &dropped {
+            records.insert(*place as u64, vec![Decision::Withheld(Withheld::Suppressed)]);
+        }
         known["dropped"][output.name] = dropped.into();
     });
     caught(&world, request, 200, Verdict::DroppedRows, Fault::Suppressed);
@@ -399,8 +404,8 @@ fn rows_that_a_search_is_said_to_have_suppressed_are_counted() {
 #[test]
 fn a_column_that_no_search_makes_coarser_is_not_excused_by_one() {
     for (plan, column) in [(K_ANONYMOUS, "stage"), (K_ANONYMOUS, "patient_id"), (PLAN, "age")] {
-        let (world, request) = cheating_with(plan, "visits.csv", 40, move |output, known| {
-            known["generalised"][output.name] = vec![column].into();
+        let (world, request) = cheating_with(plan, "visits.csv", 40, move |output, _| {
+            output.decisions.as_mut().unwrap().file.recoded.push(column.to_owned());
         });
         caught(&world, request, 20, Verdict::OtherPlan, Fault::Header);
     }

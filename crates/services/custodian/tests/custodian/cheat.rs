@@ -15,6 +15,7 @@ use medveil_ledger::action::*;
 use medveil_ledger::*;
 use medveil_table::{ParquetRecords, Side, parquet_record, write_records};
 
+use crate::committed::{Committed, Entries};
 use crate::world::*;
 
 /// A file of a release as lines, with its header first if it has one.
@@ -25,6 +26,8 @@ pub struct Output {
     /// For Parquet, the types of the columns.
     types: BTreeMap<String, String>,
     pub lines: Vec<String>,
+    /// `None` makes the release commit to no decisions.
+    pub decisions: Option<Entries>,
 }
 
 impl Output {
@@ -49,7 +52,7 @@ impl Output {
         } else {
             std::fs::read_to_string(path).unwrap().lines().map(str::to_owned).collect()
         };
-        Output { folder: folder.to_owned(), name, types, lines }
+        Output { folder: folder.to_owned(), name, types, lines, decisions: None }
     }
 
     fn is_parquet(&self) -> bool {
@@ -105,7 +108,7 @@ impl Output {
 pub const TABLES: [&str; 2] = ["visits.csv", "visits.parquet"];
 
 /// Simulates a custodian that edits the release before it posts the root. It also changes its
-/// private notes, so that its answers fit as well as possible.
+/// private notes and its decisions, so that its answers fit as well as possible.
 pub fn cheating(
     name: &'static str,
     patients: u8,
@@ -147,22 +150,31 @@ pub fn cheated_as(
 ) -> (World, RequestId) {
     let request = world.granted();
     let folder = world.release_folder(request, 1);
-    let posted: Rc<RefCell<Option<(Digest, u64)>>> = Rc::default();
+    let posted: Rc<RefCell<Option<(Digest, u64, Option<Digest>)>>> = Rc::default();
+    let committed = Committed::new(&world, request);
     let (private, made) = (folder.with_file_name("1.private.json"), posted.clone());
     let hook = move |point| {
         if point == Point::Made && made.borrow().is_none() {
             let mut output = Output::read(&folder, name);
             let mut known = private_notes(&private);
+            let honest = committed.read(name);
+            output.decisions = Some(honest.clone());
             cheat(&mut output, &mut known);
             output.write();
             std::fs::write(&private, known.to_string()).unwrap();
-            *made.borrow_mut() = Some(output.root());
+            let seed = match &output.decisions {
+                Some(entries) => (*entries != honest).then(|| committed.replace(name, entries)),
+                None => Some(committed.without_decisions),
+            };
+            let (root, records) = output.root();
+            *made.borrow_mut() = Some((root, records, seed));
         }
         false
     };
     let forge = move |action| match action {
         Action::ReleasePost(mut post) => {
-            let (root, records) = posted.borrow().unwrap();
+            let (root, records, seed) = posted.borrow().unwrap();
+            post.figures.seed = seed.unwrap_or(post.figures.seed);
             (post.figures.root, post.figures.records) = (root, records);
             post.figures.engine =
                 engine.map_or(post.figures.engine, |name| Slug::new(name).unwrap());

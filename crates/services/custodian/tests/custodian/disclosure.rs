@@ -9,7 +9,7 @@ use medveil_custodian::openings::{Fate, Openings, digest};
 use medveil_custodian::*;
 use medveil_ledger::action::AuditAnswer;
 use medveil_ledger::state::Record as _;
-use medveil_ledger::state::challenge::Verdict;
+use medveil_ledger::state::challenge::{Challenge, Verdict};
 use medveil_ledger::state::consent::Consent;
 use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::{Action, ChallengeId, Digest, RequestId};
@@ -17,13 +17,14 @@ use medveil_vault::committee::Sealed;
 use rand_core::SeedableRng as _;
 
 use crate::challenge::*;
+use crate::cheat::cheated;
 use crate::register::{hospital, record, release, rows};
 use crate::restores::deny;
 use crate::selections;
 use crate::world::*;
 
-/// Everything that the auditor can read in an answer that withholds rows.
-fn readable(world: &World, id: ChallengeId) -> Vec<u8> {
+/// Everything that the auditor can read in an answer.
+pub fn readable(world: &World, id: ChallengeId) -> Vec<u8> {
     let sealed: Sealed = borsh::from_slice(&sealed(world, id)[32..]).unwrap();
     sealed.open(&secret(), "medveil/openings/1", &id.0).unwrap().to_vec()
 }
@@ -178,16 +179,13 @@ fn a_reduced_challenge_is_answered_and_judged_by_its_draws() {
 }
 
 #[test]
-fn an_earlier_version_judges_an_answer_only_if_nothing_is_withheld() {
-    for (consenting, is_known) in [(20, true), (15, false)] {
-        let world = World::new(20).consenting(1..=consenting);
-        let request = world.granted();
-        world.keeper().turn().unwrap();
-        let id = challenge(&world, request, 100);
-        world.keeper().turn().unwrap();
-        let sealed = sealed(&world, id);
-        let earlier_digest = Digest::of("medveil/openings-digest/1", &[&sealed]);
-        assert_eq!(digest(&sealed) == earlier_digest, is_known);
+fn an_earlier_version_takes_no_answer_for_the_posted_one_and_so_gives_no_verdict() {
+    let (world, request) = released(20);
+    let id = challenge(&world, request, 5);
+    world.keeper().turn().unwrap();
+    let posted = world.chain().latest::<Challenge>(&id).unwrap().value.answer.unwrap();
+    for purpose in ["medveil/openings-digest/1", "medveil/openings-digest/2"] {
+        assert_ne!(posted, Digest::of(purpose, &[&sealed(&world, id)]));
     }
 }
 
@@ -201,8 +199,7 @@ fn an_answer_that_opens_excluded_rows_as_earlier_versions_did_is_still_judged() 
     let raw: BTreeMap<_, _> = all.rows.iter().map(|row| (row.row, row.raw.clone())).collect();
 
     let world = World::new(20).consenting(1..=15);
-    let request = world.granted();
-    world.keeper().turn().unwrap();
+    let (world, request) = cheated(world, "visits.csv", |output, _| output.decisions = None);
     let id = challenge(&world, request, 100);
     let path = openings_file(&world.settings().folder, id);
     let forge = move |action| {
@@ -212,7 +209,9 @@ fn an_answer_that_opens_excluded_rows_as_earlier_versions_did_is_still_judged() 
             row.raw = raw[&row.row].clone();
         }
         let reader = Digest(secret().key().0);
-        let sealed = openings.seal(reader, &mut ChaCha20Rng::from_seed([1; 32])).unwrap();
+        // Earlier versions have put no mark before the sealed bytes.
+        let mut sealed = openings.seal(reader, &mut ChaCha20Rng::from_seed([1; 32])).unwrap();
+        sealed.drain(..32);
         std::fs::write(&path, &sealed).unwrap();
         AuditAnswer { challenge: id, openings: digest(&sealed) }.into()
     };

@@ -104,8 +104,9 @@ fn labels_that_cannot_stand_for_their_values_are_caught() {
         ("diagnosis_code", "C50"),
         ("diagnosis", "C50"),
     ];
-    let (world, request) = cheated(ward(), "visits.csv", |output, private| {
-        private["generalised"]["visits.csv"] = FORGED.map(|(column, _)| column).to_vec().into();
+    let (world, request) = cheated(ward(), "visits.csv", |output, _| {
+        let recoded = &mut output.decisions.as_mut().unwrap().file.recoded;
+        *recoded = FORGED.map(|(column, _)| column.to_owned()).into();
         let (header, rows) = output.lines.split_first_mut().unwrap();
         for (row, (column, label)) in rows.iter_mut().zip(FORGED.iter().cycle()) {
             let mut cells: Vec<&str> = row.split(',').collect();

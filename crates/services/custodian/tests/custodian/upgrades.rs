@@ -260,7 +260,7 @@ fn labels_that_were_never_frozen_are_taken_from_the_last_delivery() {
 }
 
 #[test]
-fn a_release_of_another_engine_passes_if_it_is_reproduced() {
+fn an_honest_release_passes_under_another_engine_s_name() {
     let (world, request) = recoded_project("research-cohort");
     assert_eq!(judged(&world, request).unwrap().verdict, Verdict::Passed);
 }
@@ -274,15 +274,6 @@ fn project_of_other_values(engine: &'static str) -> (World, RequestId) {
     let world = World::new(20).consenting(1..=20);
     world.chain().adopt_newest_rules();
     cheated_as(Some(engine), world, "visits.csv", correct)
-}
-
-#[test]
-fn the_values_of_another_engine_get_no_verdict() {
-    let (world, request) = project_of_other_values("medveil-0-1-0");
-    let Err(AuditError::OtherRules { engine }) = judged(&world, request) else {
-        panic!("no verdict is this version's to give")
-    };
-    assert_eq!(engine.as_str(), "medveil-0-1-0");
 }
 
 #[test]
@@ -303,7 +294,7 @@ fn a_difference_does_not_hide_a_missing_consent() {
     private["amendments"] = json!({ "visits.csv": { "columns": unknown, "outliving": [] } });
     fs::write(path, private.to_string()).unwrap();
     let found = caught(&world, request, 60, Verdict::NoConsent, Fault::Consent);
-    assert!(found.findings.iter().all(|finding| finding.fault == Fault::Consent));
+    assert_eq!(found.findings.last().unwrap().fault, Fault::Plan);
 }
 
 #[test]

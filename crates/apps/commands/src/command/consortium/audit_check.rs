@@ -242,7 +242,8 @@ fn failure(error: &AuditError, console: &Console) -> Failure {
         AuditError::NotTheAnswer => "所开启的内容与账本上的答复摘要不符",
         AuditError::OtherSecret => "密钥不属于此质询",
         AuditError::OtherRules { .. } => {
-            "发布由其他版本生成；其同意与各项证明均无误，但数据值须由该版本判定"
+            "该发布没有记录处理决定；其授权与各项证明均无误，但本版本无法判定其余部分，\
+             请质询它的下一个版本"
         }
         AuditError::NotInstalled { .. } => "本机缺少方案所需的语言模型，无法重做",
         AuditError::File { .. } => "文件无法读写",
@@ -288,12 +289,12 @@ pub fn report_lines(id: ChallengeId, checked: &Checked, console: &Console) -> Ve
     let of = found.checked;
     lines.push(console.say(
         format!(
-            "  {} different rows drawn: the plan was run again on {}, {} are excluded by \
+            "  {} different rows drawn: {} checked against the plan, {} excluded by \
              consents or the request, {} dropped by the plan, {} suppressed",
             of.rows, of.run_again, of.outside, of.dropped, of.suppressed
         ),
         format!(
-            "  抽取 {} 条不同记录：{} 条重新执行方案，{} 条不在授权范围内，{} 条被方案删除，\
+            "  抽取 {} 条不同记录：{} 条已对照方案核验，{} 条不在授权范围内，{} 条被方案删除，\
              {} 条被抑制",
             of.rows, of.run_again, of.outside, of.dropped, of.suppressed
         ),

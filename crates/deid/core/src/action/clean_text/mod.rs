@@ -434,13 +434,7 @@ impl TextCleaner {
         let values = values.filter(|(kind, _)| !stays.contains(*kind));
         let told = if told.len() <= MAX_TOLD { told } else { &[] };
         let told = told.iter().filter(|it| is_name(it.0)).map(|(kind, value)| (*kind, &**value));
-        let Some(journal) = self.identifiers().and_then(Identifiers::journal) else {
-            return find_mentions(text, values.chain(told), days);
-        };
-        // An auditor has the text's own row, and needs only the rest replayed.
-        let mut found = journal.mentions(text, patient, &find_mentions(text, values, days));
-        found.extend(find_mentions(text, told, Days::default()));
-        found
+        find_mentions(text, values.chain(told), days)
     }
 
     /// Whether a date in a column of notes moves by its patient's shift, and becomes no tag.
@@ -489,16 +483,12 @@ impl TextCleaner {
     }
 }
 
-/// `None` in a run that an auditor must repeat without the other notes.
+/// `None` in a node's run, whose auditor cannot tell a rare day without the other notes.
 fn withheld_days(extract: &Extract) -> Option<BTreeSet<i32>> {
     let columns = extract.schema().tables().iter().flat_map(|table| &table.columns);
     let days = columns.flat_map(|column| extract.index().common_dates(column));
-    extract
-        .index()
-        .identifiers()
-        .journal()
-        .is_none()
-        .then(|| days.map(|day| day.day_number()).collect())
+    let is_whole = !extract.index().identifiers().is_for_selected_records();
+    is_whole.then(|| days.map(|day| day.day_number()).collect())
 }
 
 fn is_name(kind: Kind) -> bool {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use medveil_deid_core::action::{Cell, Secret, Site};
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
-use medveil_schema::meaning::ShiftOwners;
+use medveil_schema::meaning::{GroupShifts, ShiftOwners};
 use medveil_schema::{Identifiers, Index};
 
 use super::{COHORT, LIMITED, age, day, draw, found, id, sex, stated, table};
@@ -99,16 +99,17 @@ fn a_group_of_everybody_is_named_and_shares_no_shift() {
 }
 
 #[test]
-fn an_auditor_repeats_a_shared_shift_without_learning_the_relative() {
+fn an_auditor_checks_a_shared_shift_without_learning_the_relative() {
     let mut owners = ShiftOwners::default();
     owners.settle("baby", "mother");
-    let custodian = Arc::new(Identifiers::default().recording());
+    let custodian = Arc::new(Identifiers::default().for_selected_records());
     let released = shifted("baby", owners, &custodian);
     assert_eq!(released, shifted("mother", ShiftOwners::default(), &Arc::default()));
 
-    let lookups = custodian.journal().unwrap().take();
-    assert!(!format!("{lookups:?}").contains("mother"));
-    let auditor = Arc::new(Identifiers::replaying(lookups));
+    let noted = custodian.group_shifts.take();
+    let keys = plan(COHORT).group_shift_keys("baby");
+    assert!(noted.len() == 1 && noted.keys().all(|key| keys.contains(key)));
+    let auditor = Arc::new(Identifiers::of_group_shifts(GroupShifts::new(noted)));
     assert_eq!(shifted("baby", ShiftOwners::default(), &auditor), released);
 }
 
