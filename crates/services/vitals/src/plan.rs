@@ -50,7 +50,7 @@ impl BoundPlan {
         let bytes = observation.to_string().into_bytes();
         let outcome = self.executor.record(&bytes, &record, &mut self.scratch, &mut out);
         // No budget covers the noise of a stream without an end.
-        if self.executor.tally(&self.scratch).loss().is_some() {
+        if self.executor.diagnostics(&self.scratch).loss().is_some() {
             return Err(ViewingRefusal::Plan {});
         }
         if !matches!(outcome, Ok(RecordOutcome::Written)) {
