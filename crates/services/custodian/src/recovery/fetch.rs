@@ -7,7 +7,8 @@ use std::fs::{self, File};
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
-use medveil_decisions::Decisions;
+use medveil_decisions::{Decisions, DecisionsError};
+use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::receipt::{Receipt, files_root};
 use medveil_deid_core::study::Prf;
 use medveil_ledger::state::custody::{Custody, Retirement, may_request_key};
@@ -29,6 +30,7 @@ use crate::progress::Progress;
 use crate::project::precedent::delivery_id;
 use crate::project::{Delivery, DeliveryId, read_receipt};
 use crate::records::Records;
+use crate::run::Private;
 use crate::store::JobKind;
 use crate::vault::Vault;
 
@@ -147,7 +149,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if let Some(part) = &part {
             self.place_files(delivery, part)?;
             match &receipt {
-                Some(receipt) if self.place_decisions(delivery, receipt, &staged.decisions)? => {
+                Some(receipt) if self.are_posted(posted, receipt, part, &staged.decisions)? => {
+                    let path = self.decisions_path(id, number);
+                    move_durably(&staged.decisions, &path).map_err(file_fault(&path))?;
                     let notes = self.private_path(id, number);
                     self.write_sealed(delivery.dataset, &notes, &part.notes)?;
                 }
@@ -193,25 +197,32 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// Returns `false` if they are not the decisions that the receipt binds.
-    fn place_decisions(
+    /// Whether the decisions, and the notes' list of known people, are those that the ledger binds.
+    fn are_posted(
         &self,
-        delivery: Delivery,
+        posted: &Versioned<Release>,
         receipt: &Receipt,
-        staged: &Path,
+        part: &PrivatePart,
+        decisions: &Path,
     ) -> Result<bool, JobError> {
-        let (id, number) = delivery.id();
-        let Some(root) = &receipt.decisions_root else { return Ok(true) };
-        let keys = self.release_keys(delivery.request, delivery.dataset)?;
-        let study = keys.deciding(keys.study(id, receipt.suite), id, number);
-        let file = File::open(staged).map_err(file_fault(staged))?;
-        if let Err(error) = Decisions::open(BufReader::new(file), &study, &root.0) {
-            tracing::warn!(release = %id, version = number, "{error}");
+        let (id, number) = delivery_id(posted);
+        let notes = serde_json::from_slice::<Private>(&part.notes).ok();
+        let Some((notes, root)) = notes.zip(receipt.decisions_root.as_ref()) else {
+            return Ok(false);
+        };
+        let keys = self.release_keys(posted.value.request, posted.value.dataset)?;
+        let keys = keys.knowing(notes.known.as_deref().map(KnownList::of_text));
+        if keys.commitment(id, receipt.suite, Some(&root.0)) != posted.value.figures.seed {
             return Ok(false);
         }
-        let path = self.decisions_path(id, number);
-        move_durably(staged, &path).map_err(file_fault(&path))?;
-        Ok(true)
+
+        let study = keys.deciding(keys.study(id, receipt.suite), id, number);
+        let file = File::open(decisions).map_err(file_fault(decisions))?;
+        match Decisions::open(BufReader::new(file), &study, &root.0) {
+            Ok(_) => Ok(true),
+            Err(DecisionsError::Read(error)) => Err(file_fault(decisions)(error).into()),
+            Err(_) => Ok(false),
+        }
     }
 }
 

@@ -181,6 +181,29 @@ fn files_that_do_not_give_the_posted_root_are_not_restored_and_the_list_is() {
 }
 
 #[test]
+fn decisions_that_the_ledger_does_not_bind_are_not_restored() {
+    let world = World::new(12).consenting(1..=12);
+    let request = world.granted();
+    let path = world.owners_folder(request, 1).with_extension("decisions");
+    let damaged = path.clone();
+    let hook = Hook(Some(Rc::new(move |point| {
+        if point == Point::Measured {
+            let mut bytes = fs::read(&damaged).unwrap();
+            *bytes.last_mut().unwrap() ^= 1;
+            fs::write(&damaged, bytes).unwrap();
+        }
+        false
+    })));
+    world.keeper_with(hook, world.book.clone()).turn().unwrap();
+
+    lose_folder(&world);
+    let mut keeper = world.keeper();
+    keeper.turn().unwrap();
+    assert_eq!(keeper.unrecovered().releases, [world.release_id(request)]);
+    assert_eq!((path.exists(), latest(&world, request)), (false, 2));
+}
+
+#[test]
 fn while_custody_does_not_answer_the_next_delivery_waits() {
     let (world, request) = project(12, 12);
     lose_folder(&world);
@@ -192,7 +215,6 @@ fn while_custody_does_not_answer_the_next_delivery_waits() {
     assert_eq!((latest(&world, request), cause(&world, request)), (1, None));
 
     world.safe.down.set(false);
-    world.chain().wait_ms(200_000);
     for _ in 0..100 {
         world.chain().block(&[]);
     }
