@@ -422,7 +422,7 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("hierarchies", "方案所引用的泛化层次文件所在文件夹（如有）"),
             ("known", "当时指定的已知人员清单（如有）"),
             ("patients", "当时指定的患者对照表（如有）"),
-            ("earlier", "当时指定的历次发布包（如有）"),
+            ("earlier", "不起作用：历次发布包的要求已记入处理决定"),
         ],
     ),
     (

@@ -48,16 +48,8 @@ pub const FORMAT_V1: &str = "medveil-receipt-v1";
 /// The name of the engine, in receipts and on the ledger. Programs with the same engine make the
 /// same release of the same data, plan, key and seed.
 ///
-/// A change to any result, even a correction, needs a new name: raise its last number. A release of
-/// another engine is never called false because this one comes to another result.
+/// A change to any result, even a correction, needs a new name: raise its last number.
 pub const ENGINE: &str = "medveil 0.5.0-2";
-
-/// Whether this program gives the same results as `engine`. On a ledger, the name is a slug, with
-/// hyphens for spaces and points.
-pub fn repeats(engine: &str) -> bool {
-    let parts = |name| str::split(name, [' ', '.', '-']);
-    parts(engine).eq(parts(ENGINE))
-}
 
 /// The key for the commitment to the table of `--patients`, in the first file's part of `utility`.
 const ROSTER: &str = "patients_commitment";
@@ -530,14 +522,6 @@ mod tests {
         assert_eq!(again, receipt);
         assert!(again.contradictions().is_empty());
         assert!(again.contradictions_under(&key(), &study()).is_empty());
-    }
-
-    #[test]
-    fn only_this_engine_is_repeated() {
-        assert!(repeats(ENGINE) && repeats(&ENGINE.replace([' ', '.'], "-")));
-        for engine in ["medveil 0.4.0", "medveil-0-4-0", "medveil 0.5.0", "medveil", ""] {
-            assert!(!repeats(engine), "{engine}");
-        }
     }
 
     #[test]

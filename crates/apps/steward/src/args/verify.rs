@@ -15,7 +15,7 @@ pub struct VerifyArgs {
     /// The genesis file: the trust root for ledger evidence
     #[arg(long, value_name = "FILE", conflicts_with_all = ["raw", "key"])]
     pub genesis: Option<PathBuf>,
-    /// The run's raw input; with --key, the whole run is reproduced
+    /// The run's raw input; with --key, each released value is checked against it
     #[arg(long, value_name = "INPUT", requires = "key", num_args = 1..)]
     pub raw: Vec<PathBuf>,
     /// The key file
@@ -33,7 +33,7 @@ pub struct VerifyArgs {
     /// The table of patients, if the run was given one
     #[arg(long, value_name = "FILE", requires = "raw")]
     pub patients: Option<PathBuf>,
-    /// The earlier releases that the run was given
+    /// Has no effect: the decisions say what the earlier releases required
     #[arg(long, value_name = "RELEASE", requires = "raw", num_args = 1..)]
     pub earlier: Vec<PathBuf>,
     /// Print one JSON object

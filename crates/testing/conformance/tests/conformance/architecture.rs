@@ -74,6 +74,27 @@ fn no_format_reaches_another() {
     }
 }
 
+/// A fault that the checker shared with a run would verify.
+#[test]
+fn the_checker_uses_no_detector_search_or_engine() {
+    let reached = reachable(&metadata(), "medveil-checker");
+    assert!(reached.contains("medveil-decisions"));
+    for name in FORMATS.into_iter().chain(["medveil-run", "medveil-risk", "medveil-textspot"]) {
+        assert!(!reached.contains(name), "the checker reaches {name}");
+    }
+
+    // The core has detectors and searches beside its actions, so the sources must not name them.
+    let forbidden =
+        ["detect::", "search::", "medveil_detect", "medveil_notes", "medveil_anonymity"];
+    let mut lines = 0;
+    for (path, text) in sources("deid/checker/src") {
+        let used = forbidden.iter().find(|name| text.contains(**name));
+        assert_eq!(used, None, "in {}", path.display());
+        lines += text.lines().count();
+    }
+    assert!((1..5_000).contains(&lines), "an assessor cannot read {lines} lines in a day");
+}
+
 #[test]
 fn the_readme_lists_every_crate() {
     for package in metadata()["packages"].as_array().unwrap() {

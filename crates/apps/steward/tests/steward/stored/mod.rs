@@ -11,13 +11,16 @@ mod studies;
 
 use crate::Home;
 
-/// A release matches its receipt. Its raw data give it again, or else leave the verdict to the
-/// version that made it.
+/// A release matches its receipt. Its raw data contradict none of its values, and prove some. The
+/// others are counted, with exit code 3.
 #[track_caller]
 fn assert_verifies(home: &Home, release: &str, raw: &str, key: &str) {
     let receipt = format!("{release}/receipt.json");
     home.ok(&["verify", &receipt]);
     let said = home.run(&["verify", &receipt, "--raw", raw, "--key", key, "--json"]);
     assert!(matches!(said.code, Some(0 | 3)), "{release}: {}", said.all());
-    assert_ne!(said.json()["holds"], false, "{release}");
+    let values = &said.json()["values"];
+    assert_eq!(values["contradicted"], 0, "{release}");
+    assert!(values["proved"].as_u64() > Some(0), "{release}: {values}");
+    assert_eq!(said.code == Some(3), values["unproved"] != 0, "{release}: {values}");
 }
