@@ -41,6 +41,8 @@ pub enum Recount {
     /// For each column of a table, and each variable without one.
     Columns(Vec<Outcomes>),
     Rules(RuleCounts),
+    /// This version extracts other values from the file than the run did.
+    Unknown,
 }
 
 /// Something in a release that its source, plan and decisions do not allow.

@@ -54,6 +54,8 @@ pub struct RecordCheck<'a> {
 struct Totals {
     findings: Findings,
     counts: RuleCounts,
+    /// Whether a record was extracted differently, so that its counts may differ too.
+    has_unbound: bool,
     classes: Option<Classes>,
 }
 
@@ -78,8 +80,10 @@ impl<'a> RecordFile<'a> {
 
     /// Hands the findings to the checker. Every [`RecordCheck`] must have been dropped.
     pub fn finish(&self) {
-        let Totals { mut findings, counts, classes } = std::mem::take(&mut *self.lock());
-        findings.proof.recounts.insert(self.path.to_owned(), Recount::Rules(counts));
+        let Totals { mut findings, counts, has_unbound, classes } =
+            std::mem::take(&mut *self.lock());
+        let recount = if has_unbound { Recount::Unknown } else { Recount::Rules(counts) };
+        findings.proof.recounts.insert(self.path.to_owned(), recount);
         if let Some(classes) = classes {
             findings.add_classes(self.format, classes);
         }
@@ -99,14 +103,24 @@ impl RecordCheck<'_> {
             self.totals.counts.count(&self.fields, self.comparison.compare(&self.fields));
         }
 
+        let is_bound = self.is_bound(decisions, read);
+        self.totals.has_unbound |= !is_bound;
+
         let fault = match (pair.released, Decision::withheld(decisions), read) {
+            (None, Some(Withheld::Empty | Withheld::Rule | Withheld::Unusable), _)
+            | (Some(_), None, Err(Malformed::Source))
+                if !is_bound =>
+            {
+                return self.totals.findings.proof.unproved += 1;
+            }
             (None, Some(reason), _) => return self.check_reason(record, pair.source, reason, read),
             (None, None, _) => Some(Fault::MissingRecord),
             (Some(_), Some(_), _) => Some(Fault::Decision),
             (Some(_), None, Err(_)) => Some(Fault::Form),
             (Some(_), None, Ok(())) => {
-                self.check_values(record, pair.source, decisions);
-                self.reader.must_withhold(pair.source, record).map(|_| Fault::NotWithheld)
+                self.check_values(record, pair.source, decisions, is_bound);
+                let reason = self.reader.must_withhold(pair.source, record);
+                reason.filter(|_| is_bound).map(|_| Fault::NotWithheld)
             }
         };
         let proof = &mut self.totals.findings.proof;
@@ -120,6 +134,16 @@ impl RecordCheck<'_> {
             }
             None => {}
         }
+    }
+
+    /// Whether the record was read as the run read it. A version that extracts another text from a
+    /// document cannot judge the run's.
+    fn is_bound(&self, decisions: &[Decision], read: Result<(), Malformed>) -> bool {
+        if read == Err(Malformed::Source) {
+            return !decisions.iter().any(|decision| matches!(decision, Decision::Extracted(_)));
+        }
+        !self.reader.is_extracted()
+            || decisions.contains(&Decision::Extracted(self.fields.source.fingerprint()))
     }
 
     /// Whether every released value follows from this source. It finds the records that a release
@@ -141,26 +165,24 @@ impl RecordCheck<'_> {
         Alignment { terms, reader, fields, record, source, decisions, memory }.run(is_final)
     }
 
-    fn check_values(&mut self, record: &Record<'_>, source: &[u8], decisions: &[Decision]) {
+    fn check_values(
+        &mut self,
+        record: &Record<'_>,
+        source: &[u8],
+        decisions: &[Decision],
+        is_bound: bool,
+    ) {
         self.align(record, source, decisions, true);
         let RecordCheck { file, terms, reader, fields, comparison, memory, totals } = self;
         let Findings { proof, census, .. } = &mut totals.findings;
         let number = record.origin().1;
 
-        // A version that extracts another text from a document cannot judge the run's.
-        let extracted = Decision::Extracted(if reader.is_extracted() {
-            fields.source.fingerprint()
-        } else {
-            0
-        });
-        let is_recorded =
-            terms.is_recorded() && (!reader.is_extracted() || decisions.contains(&extracted));
         let site = |field: &Field| Site {
             file: file.path,
             record: number,
             place: reader.name(field.place),
-            kind: field.kind,
-            is_recorded,
+            kind: field.kind.filter(|_| is_bound),
+            is_recorded: terms.is_recorded() && is_bound,
         };
 
         // Each released value has its judgement.
@@ -170,6 +192,10 @@ impl RecordCheck<'_> {
                 (fields.released.field(*released), source.map(|at| fields.source.field(at)));
             match judgement {
                 Ok(Standing::Proved) => proof.proved += u64::from(!field.is_group()),
+                // Consent does not depend on what was extracted.
+                Err(Fault::NotWithheld) if terms.is_recorded() => {
+                    proof.judge(Site { is_recorded: true, ..site(field) }, *judgement);
+                }
                 _ => proof.judge(site(old.unwrap_or(field)), *judgement),
             }
             let Some((at, old)) = source.zip(old) else { continue };
@@ -250,10 +276,11 @@ impl RecordCheck<'_> {
 
 impl Drop for RecordCheck<'_> {
     fn drop(&mut self) {
-        let Totals { findings, counts, classes } = std::mem::take(&mut self.totals);
+        let Totals { findings, counts, has_unbound, classes } = std::mem::take(&mut self.totals);
         let totals = &mut *self.file.lock();
         totals.findings.add(findings);
         totals.counts.add(&counts);
+        totals.has_unbound |= has_unbound;
         match (&mut totals.classes, classes) {
             (Some(all), Some(own)) => all.add(own),
             (all, own) => *all = all.take().or(own),

@@ -14,6 +14,7 @@ use medveil_deid_core::order::{RankSort, SortedRecords};
 use medveil_schema::Cells;
 
 use super::classes::TableClasses;
+use super::derive::UNKNOWN_TEXT;
 use super::expected::{ColumnLayout, RowHead, take_text};
 use super::typed::is_same_value;
 use super::{Table, Totals};
@@ -222,6 +223,7 @@ impl<'a> TableComparison<'a> {
                 self.totals.findings.proof.proved += 1;
             } else if is_written {
                 let judgement = match shows_labels {
+                    _ if written[at] == UNKNOWN_TEXT => Ok(Standing::Unproved),
                     true => self.judge_label(at, cells, head),
                     false => self.table.judge_difference(
                         at,

@@ -22,6 +22,9 @@ use crate::proof::{Fault, Site, Standing};
 use crate::text::Text;
 use crate::{Findings, Scope, Terms};
 
+/// Stands for a text that this version reads out of its markup in another way than the run did.
+pub(super) const UNKNOWN_TEXT: &str = "\0unknown";
+
 /// Consecutive records of a source table.
 pub(super) struct Block<'a> {
     pub(super) table: &'a Table<'a>,
@@ -238,6 +241,10 @@ impl<'a> Block<'a> {
             let study = self.table.terms.study;
             let text =
                 action.map(|action| Text { action, cell, decisions: &decisions, own: &own, study });
+            if text.as_ref().is_some_and(Text::is_read_differently) {
+                block.columns[at].set(row, UNKNOWN_TEXT);
+                continue;
+            }
             match text.as_ref().map_or(Err(Fault::Decision), Text::cleaned) {
                 Ok(cleaned) if cleaned == cell.value.0 => {}
                 Ok(cleaned) => block.columns[at].set(row, &cleaned),

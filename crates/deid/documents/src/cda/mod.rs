@@ -163,14 +163,15 @@ impl<'a> Cda<'a> {
 }
 
 impl Field<'_> {
-    /// Its number for an action's noise. A check finds it without knowing which values were removed.
+    /// Its number for an action's noise. A check finds it without knowing what was removed.
     pub fn occurrence(&self) -> u32 {
         self.attribute.map_or(self.position, |at| at as u32)
     }
 }
 
 impl People {
-    fn add(&mut self, field: &Field<'_>) {
+    /// Adds what a value says about people.
+    pub fn add(&mut self, field: &Field<'_>) {
         let Some(kind) = field.kind else { return };
         let entry = || (kind, field.value.to_owned());
         if let Some(at) = field.attribute {

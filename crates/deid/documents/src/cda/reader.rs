@@ -1,7 +1,7 @@
 //! Lists all that a document says, so that a release can be compared with its source.
 //!
-//! It does not use the writer. Of a release it hides nothing but blanks, the marks of removed values
-//! and the numbers of XML IDs; a link is listed by the place to which it leads.
+//! It does not use the writer. Of a release it hides nothing but blanks, the marks of removed
+//! values and the numbers of XML IDs; a link is listed by the place to which it leads.
 
 use std::collections::HashMap;
 

@@ -14,7 +14,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::relabel::Fact;
 use medveil_deid_core::study::Record;
 use medveil_documents::Container;
-use medveil_documents::cda::{self, Cda, Part, Side, Spelling, Value};
+use medveil_documents::cda::{self, Cda, Part, People, Side, Spelling, Value};
 
 use super::documents;
 use super::kind_rules::{BoundRule, DocumentRules};
@@ -32,6 +32,8 @@ pub(super) struct CdaReader<'a> {
     values: Vec<SourceValue<'a>>,
     /// The indexes of those with a kind, by their positions.
     by_position: HashMap<u32, usize>,
+    /// Those whom the source names.
+    people: People,
 }
 
 /// A value with all that its action needs.
@@ -69,8 +71,8 @@ impl<'a> CdaReader<'a> {
         document: &'a Source,
         encoding: Option<Encoding>,
     ) -> Self {
-        let (places, values, by_position) = Default::default();
-        CdaReader { rules, patients, document, encoding, places, values, by_position }
+        let (places, values, by_position, people) = Default::default();
+        CdaReader { rules, patients, document, encoding, places, values, by_position, people }
     }
 
     fn list(&mut self, document: &Cda<'_>, side: Side, fields: &mut Fields) {
@@ -119,6 +121,7 @@ impl<'a> CdaReader<'a> {
             return (Field { kind, role, ..Field::default() }, found.value);
         }
 
+        self.people.add(&found);
         let is_overruled = self.rules.overrules(&found);
         let rule = kind.and_then(|kind| self.rules.rule(kind, found.place[1]));
         let own = match kind {
@@ -192,6 +195,7 @@ impl FieldReader for CdaReader<'_> {
     fn read(&mut self, pair: RecordPair<'_>, fields: &mut FieldPair) -> Result<(), Malformed> {
         self.values.clear();
         self.by_position.clear();
+        self.people = People::default();
         let xml = documents::extract(self.document, Container::Cda, pair.source, self.encoding);
         let xml = xml.map_err(|_| Malformed::Source)?.text;
         let source = Cda::parse(&xml).map_err(|_| Malformed::Source)?;
@@ -233,6 +237,14 @@ impl FieldReader for CdaReader<'_> {
 
     fn cleaner(&self, field: &Field) -> Option<&dyn Transform> {
         Some(&*self.value(field)?.rule?.action)
+    }
+
+    fn told(&mut self, _: &[u8]) -> Option<Vec<(Kind, String)>> {
+        let mut told = self.people.everybody.clone();
+        told.sort();
+        told.dedup();
+        told.extend(self.patients.identifiers(self.document));
+        Some(told)
     }
 
     fn shows(&self, cleaned: &str, released: &str) -> bool {

@@ -116,6 +116,10 @@ impl FieldReader for NoteReader<'_> {
         self.rules.action(self.note)
     }
 
+    fn told(&mut self, _: &[u8]) -> Option<Vec<(Kind, String)>> {
+        Some(self.patients.identifiers(self.note))
+    }
+
     fn is_extracted(&self) -> bool {
         self.is_extracted
     }
@@ -138,6 +142,7 @@ impl FieldReader for NoteReader<'_> {
             }
             Withheld::Unusable if duty == Duty::Clean => PlainText::read(text).is_none(),
             Withheld::Unusable => matches!(effect, Some(Err(_))),
+            Withheld::Empty => text.is_empty(),
             Withheld::Omitted => self.rules.may_omit,
             _ => false,
         }

@@ -14,6 +14,7 @@ pub(super) fn miscounted<'a>(
 ) -> Option<&'a str> {
     let found: Vec<Counts> = match proof.recounts.get(&file.path)? {
         Recount::Columns(columns) => columns.iter().map(|column| column.to_counts(0)).collect(),
+        Recount::Unknown => return None,
         Recount::Rules(rules) => {
             let rules = rules.to_list();
             let of_rule = |number: Option<usize>| {

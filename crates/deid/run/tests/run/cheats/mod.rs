@@ -2,6 +2,7 @@
 //! checker must still find what is false.
 
 mod bad_input;
+mod notes;
 mod tables;
 
 use std::collections::{BTreeMap, BTreeSet};
