@@ -42,6 +42,10 @@ impl Refusers {
         !self.dropped.is_empty()
     }
 
+    pub fn dropped(&self) -> &BTreeSet<PatientKey> {
+        &self.dropped
+    }
+
     /// `None` if nobody has withdrawn.
     #[inline]
     pub fn exclusion(&self) -> Option<&Exclusion> {

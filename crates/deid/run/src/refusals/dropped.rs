@@ -33,8 +33,7 @@ pub(crate) fn dropped_patients(
     let job = &Job { progress: &|_| (), ..*job };
     let export = RunExport::new(request, sources, job);
 
-    // The tables of a cluster pass on whom they leave out while they are written.
-    for source in sources.iter().filter(|source| source.spread().is_none()) {
+    for source in sources {
         let Some(table) = extract.schema().table(&source.name) else { continue };
         let filters = filters(request, table);
         let is_one_each = table.row == Some(RowUnit::Patient);

@@ -7,6 +7,7 @@ use arrow_array::{ArrayRef, StringArray};
 use medveil_deid_core::assess::Assessment;
 use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::merkle::Hash;
+use medveil_schema::Cells;
 use medveil_table::{
     Answers, Cluster, Job, Parquet, ParquetTable, Partition, Protection, Round, Spread,
     TableContext, TableError, TableFormat, Terms,
@@ -77,4 +78,15 @@ fn a_study_keeps_its_noise_on_a_cluster() {
     let (_, root, _) = release(&Spread(Arc::new(Halves::default())), by_header);
     assert_eq!(root, release(&Parquet, by_header).1);
     assert_ne!(root, release(&Parquet, Precedent::default()).1);
+}
+
+#[test]
+fn the_driver_reads_the_cells_of_all_partitions_in_order() {
+    let cluster = Spread(Arc::new(Halves::default()));
+    let mut ids = Vec::new();
+    let mut read = |block: &dyn Cells| {
+        ids.extend((0..block.rows()).map(|row| block.text(row, 0).to_owned()));
+    };
+    with_job(1, 64 << 20, |job| cluster.cells(file(patients(0..10)), &mut read, job).unwrap());
+    assert_eq!(ids, Vec::from_iter((0..100).map(|number| format!("P{number:06}"))));
 }

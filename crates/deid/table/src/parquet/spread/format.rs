@@ -15,6 +15,8 @@ use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::search::Recoding;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, utility};
+use medveil_schema::Cells;
+use medveil_scratch::Spooled;
 
 use super::exchange::{MessageTopic, READ, Step, Tasks};
 use super::partition::{NamedHierarchy, PartitionSurvey, TaskCommand};
@@ -25,8 +27,8 @@ use crate::parquet::recode;
 use crate::repeated::SampledVisits;
 use crate::{
     Attributes, Column, ColumnSamples, Counted, Distinct, Filter, Generalisation, Hidden,
-    Observations, Parquet, Protection, Recoded, Roles, SharedFacts, Sought, Survey, TableContext,
-    TableFormat, TableOutcome, TableSummary, Terms, WantedFacts, Written,
+    Observations, Parquet, ParquetTable, Protection, Recoded, Roles, SharedFacts, Sought, Survey,
+    TableContext, TableFormat, TableOutcome, TableSummary, Terms, WantedFacts, Written,
 };
 
 impl TableFormat for Spread {
@@ -57,6 +59,20 @@ impl TableFormat for Spread {
             all.merge(part)
         })?;
         Ok(all)
+    }
+
+    /// Every record passes through the driver, one partition at a time.
+    fn cells(
+        &self,
+        _: File,
+        each: &mut (dyn FnMut(&dyn Cells) + Send),
+        job: &Job<'_>,
+    ) -> Result<(), TableError> {
+        self.run(&Step::new(READ, &TaskCommand::Records)?, &mut |answer| {
+            let partition = Spooled::in_memory(answer);
+            let table = ParquetTable::of_file(partition.handle()?)?;
+            Parquet.cells(table.open()?, each, job)
+        })
     }
 
     fn release_hints(&self, head: File, job: &Job<'_>) -> Result<Hints, TableError> {

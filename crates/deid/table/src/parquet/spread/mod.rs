@@ -15,7 +15,7 @@
 //! | `shards` | local recoding of demographics alone, in a large cohort | a task for each shard |
 //! | `release` | the released records; their risk and utility | one task |
 //! | `released` | roots of written files; patients across tables | the driver; one task |
-//! | `format` | the search without a plan | the driver |
+//! | `format` | the search without a plan; the patients whom a rule drops | the driver |
 //!
 //! Each module has the driver's side and the tasks' side. `partition` dispatches to the latter.
 

@@ -5,7 +5,7 @@
 //! carries them must protect them like the raw data.
 
 use std::fs::File;
-use std::io::Write;
+use std::io::{Read as _, Write};
 use std::sync::Arc;
 
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -14,6 +14,7 @@ use medveil_deid_core::hierarchy::Hierarchy;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::persons::Persons;
 use medveil_deid_core::search::Recoding;
+use medveil_scratch::Spooled;
 
 use super::exchange::{Executor, MessageTopic};
 use super::plan::{self, PlanCommand};
@@ -46,6 +47,8 @@ pub struct Partition<'a> {
 #[expect(clippy::large_enum_variant, reason = "a step has only one")]
 pub(super) enum TaskCommand {
     Sample(Vec<usize>),
+    /// The answer is the partition's file.
+    Records,
     Schema(SchemaCommand),
     Plan(PlanCommand),
     ShareFacts,
@@ -127,6 +130,7 @@ impl Partition<'_> {
                 let samples = sample::<ParquetReader>(task.open()?, &columns, first, job);
                 encode(&samples.map_err(in_table)?)
             }
+            TaskCommand::Records => task.content(),
             TaskCommand::Schema(command) => command.serve(task),
             TaskCommand::Plan(command) => command.serve(task, (output, ranks)),
             TaskCommand::ShareFacts => plan::share_facts(task),
@@ -173,6 +177,12 @@ impl<'a> PartitionTask<'a> {
     /// The records, read by value.
     pub(super) fn open(&self) -> Result<File, TableError> {
         Ok(self.table.open()?)
+    }
+
+    fn content(&self) -> Result<Vec<u8>, TableError> {
+        let mut content = Vec::new();
+        Spooled::of_file(self.file.try_clone()?).open().read_to_end(&mut content)?;
+        Ok(content)
     }
 
     pub(super) fn terms(&self) -> Result<Terms<'a>, TableError> {

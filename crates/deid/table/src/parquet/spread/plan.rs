@@ -1,5 +1,6 @@
 //! The passes that apply a plan's rules, and the decisions between them.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::Path;
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::refusers::Refusers;
-use medveil_persons::register::Exclusion;
+use medveil_persons::register::{Exclusion, PatientKey};
 use medveil_risk::{Guide, Linker};
 use medveil_schema::Index;
 use medveil_schema::parts::SharedIndex;
@@ -43,6 +44,7 @@ pub(super) struct PlanCommand {
     #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
     precedent: Precedent,
     exclusion: Exclusion,
+    dropped: BTreeSet<PatientKey>,
     schema: String,
     index: SharedIndex,
     facts: PortableFacts,
@@ -94,6 +96,7 @@ impl ClusterPass {
             kinds: findings.into_iter().map(|finding| (finding.name, finding.kind)).collect(),
             precedent: terms.study.precedent(),
             exclusion: terms.study.refusers().exclusion().cloned().unwrap_or_default(),
+            dropped: terms.study.refusers().dropped().clone(),
             schema: extract.schema().to_toml(),
             index: extract.index().to_shared(),
             facts: terms.beside.alike.map(SharedFacts::facts).unwrap_or_default(),
@@ -184,7 +187,8 @@ impl PlanCommand {
             kinds: Some(Arc::new(self.kinds.into_iter().collect())),
         };
         let extract = Extract::fixed(schema::parse(&self.schema)?).with_index(index);
-        let study = study.clone().following(self.precedent).without(Refusers::new(self.exclusion));
+        let refusers = Refusers::new(self.exclusion).with_dropped(self.dropped);
+        let study = study.clone().following(self.precedent).without(refusers);
         let study = &study.with_extract(extract.limited_by(plan));
         let (grain, counted, first) = (self.grain, self.counted, task.first);
         let beside = TableContext {
