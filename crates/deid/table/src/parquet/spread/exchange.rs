@@ -126,6 +126,8 @@ pub(super) enum MessageTopic<'a> {
     ShardLabels(&'a str),
     /// From partitions to one task: their shares of the receipt.
     Shares(&'a str),
+    /// From each partition to the task with its number, which answers the driver with them.
+    Decisions(&'a str),
     /// From partitions to one task: the released quasi-identifiers of each patient.
     Patients(&'a str),
 }
@@ -147,6 +149,7 @@ impl MessageTopic<'_> {
             MessageTopic::ShardObserved(table) => format!("shard observed {table}"),
             MessageTopic::ShardLabels(table) => format!("shard labels {table}"),
             MessageTopic::Shares(table) => format!("shares {table}"),
+            MessageTopic::Decisions(table) => format!("decisions {table}"),
             MessageTopic::Patients(table) => format!("patients {table}"),
         }
     }

@@ -14,6 +14,7 @@
 //! | `plan` | facts about patients, global search, local recoding | one task |
 //! | `shards` | local recoding of demographics alone, in a large cohort | a task for each shard |
 //! | `release` | the released records; their risk and utility | one task |
+//! | `release` | the decisions | the driver, a partition at a time |
 //! | `released` | roots of written files; patients across tables | the driver; one task |
 //! | `format` | the search without a plan; the patients whom a rule drops | the driver |
 //!

@@ -54,6 +54,8 @@ pub(super) enum TaskCommand {
     ShareFacts,
     RecodeLocally(Vec<(String, Vec<u64>)>, Tightening),
     RecodeShard(Vec<String>, Tightening),
+    /// The answer has the decisions about one partition of the table with this name.
+    Decisions(String),
     Released(ReleasedCommand),
     ComparePatients {
         question: Vec<u8>,
@@ -140,6 +142,7 @@ impl Partition<'_> {
             TaskCommand::RecodeShard(files, tightening) => {
                 super::shards::recode(&files, &tightening, task)
             }
+            TaskCommand::Decisions(file) => super::release::decisions(&file, task),
             TaskCommand::Released(command) => command.serve(task),
             TaskCommand::ComparePatients { question, tables } => {
                 released::compare_patients(&question, tables, task)

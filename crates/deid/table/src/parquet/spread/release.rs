@@ -4,7 +4,7 @@ use std::fs::File;
 
 use arrow_array::RecordBatch;
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_decisions::RecordDecisions;
+use medveil_decisions::{RecordDecisions, Recorder};
 use medveil_deid_core::action::{Given, Merged, Refusal};
 use medveil_deid_core::assess::{self, Assessment, Assessor};
 use medveil_deid_core::error::TableError;
@@ -16,8 +16,8 @@ use medveil_deid_core::text_issues::TextIssues;
 use medveil_deid_core::{as_json, pipeline};
 use medveil_risk::{Linker, TableSample};
 
-use super::exchange::{MessageTopic, ONE, READ, Tasks};
-use super::partition::{PartitionTask, TaskOutput};
+use super::exchange::{MessageTopic, ONE, READ, Step, Tasks};
+use super::partition::{PartitionTask, TaskCommand, TaskOutput};
 use super::plan::ClusterPass;
 use super::released::{TreeAssembler, cutter};
 use super::{PartitionAnswers, Round, Spread, decode, encode, incomplete, shards, unsupported};
@@ -49,6 +49,7 @@ struct ReleaseSums {
     released: u64,
     followed: u64,
     accounts: Vec<ColumnAccount>,
+    /// With an exchange they travel apart, since they grow with the records.
     decisions: Vec<RecordDecisions>,
     refused: Vec<Option<(Refusal, u64)>>,
     copies: CopiedStretches,
@@ -141,7 +142,7 @@ impl Spread {
         noted.restore(&binding, terms);
         sums.copies.report(&binding);
         if let Some(recorder) = terms.beside.recorder {
-            recorder.add(file, &sums.decisions);
+            self.record(file, &sums.decisions, recorder)?;
         }
         if let Some(linker) = terms.beside.alike.and_then(SharedFacts::linker) {
             linker.add_table(sums.sample);
@@ -167,6 +168,23 @@ impl Spread {
             patients,
             most_records,
             persons: is_followed.then(|| sums.persons.unwrap_or_default().complete()),
+        })
+    }
+
+    /// Records the decisions about a table. `merged` are those that have come with its sums.
+    fn record(
+        &self,
+        file: &str,
+        merged: &[RecordDecisions],
+        recorder: &Recorder,
+    ) -> Result<(), TableError> {
+        recorder.add(file, merged);
+        let Some(exchange) = self.0.exchange() else { return Ok(()) };
+
+        let tasks = Tasks::Merge(exchange.partitions().len());
+        let step = Step::new(tasks, &TaskCommand::Decisions(file.to_owned()))?;
+        self.each(&step.reading([MessageTopic::Decisions(file)]), |part: Vec<RecordDecisions>| {
+            recorder.add(file, &part);
         })
     }
 }
@@ -200,6 +218,10 @@ impl ReleaseCommand {
         let mut share = self.write(task, terms, &ties.ok_or_else(unsupported)?, output)?;
         if let Some(persons) = share.sums.persons.take_if(|_| task.executor.is_some()) {
             task.send(MessageTopic::Patients(file), Some(0), &persons.complete())?;
+        }
+        if let Some(executor) = task.executor {
+            let decisions = std::mem::take(&mut share.sums.decisions);
+            task.send(MessageTopic::Decisions(file), Some(executor.task()), &decisions)?;
         }
         encode(&share)
     }
@@ -352,6 +374,13 @@ impl ActionNotes {
             extract.notice(terms.keys.noise.file(), &column, notice, row - 1);
         }
     }
+}
+
+/// The decisions of the partition with the task's number. An empty partition has sent none.
+pub(super) fn decisions(file: &str, task: &PartitionTask<'_>) -> Result<Vec<u8>, TableError> {
+    let mut decisions: Vec<RecordDecisions> = Vec::new();
+    task.each(MessageTopic::Decisions(file), |sent| decisions = sent)?;
+    encode(&decisions)
 }
 
 /// The topics in which a partition gets its levels or labels.
