@@ -1,10 +1,14 @@
 """Visits of people who do not exist."""
 
+import os
 import random
 
 import medveil
 import pyarrow
 import pytest
+
+# Each run on one machine also checks and recounts its release.
+os.environ.setdefault("MEDVEIL_CHECK_RELEASES", "1")
 
 SURNAMES = ["Ashby", "Brook", "Calder", "Denby", "Elwes", "Farrow", "Garth", "Hewes"]
 

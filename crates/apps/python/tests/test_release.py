@@ -18,8 +18,11 @@ import pytest
 def test_a_saved_release_is_checked_and_a_changed_one_found_out(visits, plan, key, tmp_path):
     release = plan.apply(visits, key=key, study="s")
     release.save(tmp_path / "release")
-    assert medveil.verify(tmp_path / "release")
-    assert medveil.verify(tmp_path / "release", raw=visits, key=key)
+    checks = medveil.verify(tmp_path / "release")
+    assert checks and checks.values is None
+    checks = medveil.verify(tmp_path / "release", raw=visits, key=key)
+    assert checks and checks.values["proved"] >= 4 * visits.num_rows
+    assert checks.values["unproved"] == checks.values["contradicted"] == 0
     changed = release.table.slice(1)
     pyarrow.parquet.write_table(changed, tmp_path / "release" / "table.parquet")
     checks = medveil.verify(tmp_path / "release")
@@ -138,9 +141,10 @@ def test_raw_data_without_the_key_do_not_pass_for_checked(visits, plan, key):
     assert not medveil.verify(release.folder, raw=visits.slice(1), key=key)
 
 
-def test_a_run_is_repeated_with_its_seed_and_earlier_releases(visits, plan, key):
+def test_a_release_is_checked_with_its_seed_and_without_earlier_releases(visits, plan, key):
     first, seed = plan.apply(visits.slice(0, 600), key=key), "5e" * 32
     release = plan.apply(visits, key=key, seed=seed, earlier=first.folder)
+    assert medveil.verify(release.folder, raw=visits, key=key, seed=seed)
     assert medveil.verify(release.folder, raw=visits, key=key, seed=seed, earlier=first.folder)
     assert not medveil.verify(release.folder, raw=visits, key=key, earlier=first.folder)
 

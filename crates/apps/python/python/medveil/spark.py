@@ -170,7 +170,7 @@ def deidentify(
         "need": names(need),
         "reading": reading(date_order),
     }
-    theirs = _worker_key(key, worker_key)
+    theirs = os.path.abspath(key) if worker_key is None else os.fspath(worker_key)
     request = driver.Request("deidentify", options, frames, _session(frames), theirs, files)
     release = Release(*driver.release(request, out, overwrite))
     _plan.warn(release)
@@ -250,11 +250,12 @@ def verify(
 ) -> Checks:
     """Checks a release, given by path or URI, against its receipt on the active Spark session.
 
-    With `raw` and `key`, the cluster repeats the whole run. The other arguments are those that the
-    run was given; `hierarchies` is the folder of its plan file.
+    With `raw` and `key`, the driver checks each released value against its source, and keeps both
+    in its temporary folder meanwhile. The other arguments are those that the run was given;
+    `hierarchies` is the folder of its plan file. `earlier` and `worker_key` are ignored.
     """
     if (raw is None) != (key is None):
-        raise DataError("to repeat a run, both `raw` and `key` are needed")
+        raise DataError("to check the values, both `raw` and `key` are needed")
     frames = {} if raw is None else _frames(raw, name)
     options = {
         "receipt": os.fspath(release),
@@ -264,8 +265,7 @@ def verify(
         "folder": path_or_none(hierarchies),
         "reading": reading(date_order),
     }
-    theirs = None if key is None else _worker_key(key, worker_key)
-    return Checks(driver.check(driver.Request("verify", options, frames, _session(frames), theirs)))
+    return Checks(driver.check(driver.Request("verify", options, frames, _session(frames))))
 
 
 def _frames(data: Frames, name: str) -> dict[str, DataFrame]:
@@ -283,10 +283,6 @@ def _session(frames: Mapping[str, DataFrame]) -> SparkSession:
     if session is None:
         raise DataError("a running Spark session is needed")
     return session
-
-
-def _worker_key(key: AnyPath, worker_key: AnyPath | None) -> str:
-    return os.path.abspath(key) if worker_key is None else os.fspath(worker_key)
 
 
 def _read(folder: Location) -> DataFrame:

@@ -12,6 +12,7 @@ pytest.importorskip("pyspark", reason="the Spark tests need PySpark")
 if not (shutil.which("java") or os.environ.get("JAVA_HOME")):
     pytest.skip("the Spark tests need Java 17 or newer", allow_module_level=True)
 
+import medveil.spark
 from pyspark.sql import SparkSession
 
 QUICK_START = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
@@ -74,6 +75,22 @@ def connect(spark, connect_port):
     session = ConnectSession(f"sc://127.0.0.1:{connect_port}")
     yield session
     session.client.close()
+
+
+@pytest.fixture(autouse=True)
+def verified(monkeypatch):
+    """Checks every release against its raw data, as a run on one machine does by itself."""
+    deidentify = medveil.spark.deidentify
+
+    def checked(data, plan, key, **options):
+        release = deidentify(data, plan, key, **options)
+        terms = {name: options[name] for name in ("name", "seed", "known") if name in options}
+        terms["hierarchies"] = getattr(plan, "_folder", None)
+        checks = medveil.spark.verify(release.uri, raw=data, key=key, **terms)
+        assert checks, checks
+        return release
+
+    monkeypatch.setattr(medveil.spark, "deidentify", checked)
 
 
 @pytest.fixture

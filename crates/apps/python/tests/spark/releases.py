@@ -18,7 +18,15 @@ def assert_same(release, single):
     for ours, theirs in zip(release.figures["files"], single.figures["files"]):
         for field in ("path", "rules", "search", "dropped", "patients"):
             assert ours.get(field) == theirs.get(field), field
-    for field in ("input_root", "linked", "earlier", "known_commitment", "risk", "utility"):
+    for field in (
+        "input_root",
+        "decisions_root",
+        "linked",
+        "earlier",
+        "known_commitment",
+        "risk",
+        "utility",
+    ):
         assert release.receipt.get(field) == single.receipt.get(field), field
     for field in ("risk", "utility", "grading", "conclusion"):
         assert release.figures[field] == single.figures[field], field

@@ -33,7 +33,7 @@ def test_a_release_equals_that_of_one_machine(remote, visits, key, tmp_path):
     assert_same(release, plan.apply(visits, key=key))
     assert release.table.count() == 1200
     assert medveil.verify(out, raw=visits, key=key)
-    assert medveil.spark.verify(out, raw=frame, key=key)
+    assert medveil.spark.verify(out)
     assert sorted(os.listdir(tmp_path)) == ["hospital.key", "hospital.key.studies", out.name]
 
 

@@ -39,6 +39,13 @@ suppression = 0.1
 contributions = 1
 hierarchies = { sex = { file = { path = "sex.csv" } } }
 """
+CONSENTING = """
+rule = [
+  { match = { kind = "patient-id" }, action = "pseudonymize" },
+  { match = { column = "consent" }, action = { drop-row = { values = ["no"] } } },
+]
+plan = { name = "consenting", version = 1, release-model = "controlled", unmatched = "keep" }
+"""
 
 
 @pytest.fixture
@@ -148,6 +155,17 @@ def test_tables_that_identify_patients_when_joined_are_refused(frames, shuffled,
         medveil.spark.deidentify(spread["sexes"], plan, key, out=out, study="b", earlier=first.uri)
     assert raised.value.reasons == single.value.reasons
     assert sorted(os.listdir(tmp_path)) == ["first", "hospital.key", "hospital.key.studies"]
+
+
+def test_dropped_patients_leave_tables_that_are_written_earlier(frames, key, tmp_path):
+    patients = [f"P{at:06}" for at in range(400)]
+    consents = {"patient_id": patients, "consent": ["no", "yes", "yes", "yes"] * 100}
+    sexes = {"patient_id": patients, "sex": ["F", "M"] * 200}
+    tables = {"consents": pyarrow.table(consents), "patients": pyarrow.table(sexes)}
+    plan = medveil.Plan.from_text(CONSENTING)
+    release = medveil.spark.deidentify(frames(tables), plan, key, out=tmp_path / "out")
+    assert written(release.folder / "patients.parquet").num_rows == 300
+    assert_same(release, plan.apply(tables, key=key))
 
 
 def numbered(visits):

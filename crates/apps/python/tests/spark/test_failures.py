@@ -1,6 +1,5 @@
 """Lost executors, bad input and damaged releases: a named cause, and no partial release."""
 
-import json
 import os
 import shutil
 import signal
@@ -11,7 +10,9 @@ import medveil.spark
 import pyarrow
 import pyarrow.parquet
 import pytest
-from medveil._spark import driver
+from medveil import _native
+from medveil._spark import driver, tables, tasks
+from medveil.spark import deidentify as deidentify_unchecked
 from pyspark.sql import functions
 from releases import assert_same
 
@@ -97,16 +98,16 @@ def test_a_hadoop_file_system_is_written_and_verified(spread, store, visits, pla
     release = medveil.spark.deidentify(frame, plan, key, out=uri, overwrite=True, files=2)
     assert os.listdir(store) == [folder.name]
     assert release.table.count() == release.receipt["files"][0]["output"]["records"] == 1200
-    assert medveil.spark.verify(uri, raw=frame, key=key)
+    checks = medveil.spark.verify(uri, raw=frame, key=key, earlier="unread", worker_key="unread")
+    assert checks and checks.values["proved"] >= 4 * 1200
     assert not medveil.spark.verify(uri, raw=spread(visits.slice(1)), key=key)
 
     copy = tmp_path / "copy"
     first, last = (copy / f"table.parquet/part-00000{at}.parquet" for at in (0, 1))
     release.save(copy)
-    other = release.receipt | {"engine": "medveil 0.4.0"}
-    (copy / "receipt.json").write_text(json.dumps(other), "utf-8")
+    (copy / "decisions.sealed").unlink()
     checks = medveil.spark.verify(copy, raw=frame, key=key)
-    assert (checks.holds, checks.repeated_by) == (None, "medveil 0.4.0")
+    assert checks.holds is False and "decisions.sealed is missing" in repr(checks)
     shutil.rmtree(copy)
 
     for damage, cause in [
@@ -124,6 +125,32 @@ def test_a_hadoop_file_system_is_written_and_verified(spread, store, visits, pla
         assert not checks and cause in repr(checks)
         assert not medveil.verify(copy)
         shutil.rmtree(copy)
+
+
+def test_a_false_value_under_a_valid_receipt_is_found(
+    spread, visits, plan, key, tmp_path, monkeypatch
+):
+    write_file = tasks.write_file
+
+    def write_false_file(pieces, topic, schema, task):
+        (_, _, sealed), _ = write_file(pieces, topic, schema, task)
+        content = _native.unseal(task.secret, sealed)
+        table = pyarrow.parquet.read_table(pyarrow.BufferReader(content))
+        at, values = table.column_names.index("glucose"), table["glucose"].to_pylist()
+        output = pyarrow.BufferOutputStream()
+        pyarrow.parquet.write_table(table.set_column(at, "glucose", [[*values[:-1], 1.5]]), output)
+        content = bytes(output.getvalue())
+        yield task.message(topic, task.number, content)
+        yield tables.count_message(task, table.num_rows, [content])
+
+    monkeypatch.setattr(tasks, "write_file", write_false_file)
+    frame, out = spread(visits[:501], visits[501:]), tmp_path / "out"
+    deidentify_unchecked(frame, plan, key, out=out, files=2)
+    assert medveil.spark.verify(out)
+
+    checks = medveil.spark.verify(out, raw=frame, key=key)
+    assert checks.holds is False and checks.values["contradicted"] == 2
+    assert "record 1200 of the raw data, `glucose`" in repr(checks)
 
 
 def test_a_worker_without_the_key_of_the_driver_is_named(spread, visits, plan, key, tmp_path):

@@ -105,7 +105,7 @@ def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, t
     assert any(column["level"] for column in release.receipt["files"][0]["search"]["columns"])
     assert report(release)["loss"] == {"epsilon": 2.0, "delta": 0.0}
 
-    # A single machine repeats the run, with the order over all files.
+    # One machine checks the release too, with the order over all files.
     assert medveil.verify(out, raw=years, key=key)
     # A later release counts the patients of all files.
     later = plan.apply(years, key=key, study="s", earlier=[out]).receipt["earlier"]

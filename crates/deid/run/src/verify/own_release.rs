@@ -32,10 +32,9 @@ pub(crate) fn check_if_asked(
     (folder, files, root): (&Path, &[FileReceipt], &Hash),
     job: &Job<'_>,
 ) -> Result<(), DatasetError> {
-    // The tables of a cluster are not on this machine.
-    if std::env::var_os(SWITCH).is_none_or(|value| value != "1")
-        || crate::cluster::of(sources).is_some()
-    {
+    // A cluster writes its files only after the run, so Spark's tests verify them afterwards.
+    let is_on_cluster = sources.iter().any(|source| source.spread().is_some());
+    if std::env::var_os(SWITCH).is_none_or(|value| value != "1") || is_on_cluster {
         return Ok(());
     }
     let file = File::open(folder.join(FILE_NAME))

@@ -42,6 +42,9 @@ _PART = re.compile(r"(.+)/part-\d{6}\.parquet")
 _ZONE = ", zone "
 _ANSWERS = "answers"
 
+# A table for the engine: its name, its stream of Arrow, and whether it is in memory.
+_Given = tuple[str, object, bool]
+
 
 @dataclass(frozen=True)
 class Request:
@@ -143,23 +146,18 @@ class _Run:
 
     def start(self, *, writes: bool) -> Any:
         options = dict(self.request.options)
-        heads, zone = [], None
         if writes:
             options.update(out=str(self.folder / "out"), overwrite=False)
         if "earlier" in options:
             options["earlier"] = [os.path.dirname(self._mirror(it)) for it in options["earlier"]]
         if "receipt" in options:
             options["receipt"] = self._mirror(options["receipt"])
-            # A repeated run reads timestamps in the zone of the first, whatever the session's is.
-            formats = _formats(Path(options["receipt"])).values()
-            zone = next((it.partition(_ZONE)[2] for it in formats if _ZONE in it), "UTC")
-        for name, frame in self.request.frames.items():
-            table, head = guarded(name, partial(tables.load_frame, self.exchange, frame, zone))
-            self.sources.append(_Source(name, table, head))
-            heads.append((name, head.__arrow_c_stream__(), False))
+            given = self._fetch_frames(Path(options["receipt"]))
+        else:
+            given = self._load_frames()
         cluster = self._settings(), self._step
         try:
-            return json.loads(_native.run(self.request.task, to_json(options), heads, [], cluster))
+            return json.loads(_native.run(self.request.task, to_json(options), given, [], cluster))
         except (DataError, Refused) as failure:
             failure.args = (self._unmirrored(str(failure)),)
             if isinstance(failure, Refused):
@@ -183,6 +181,27 @@ class _Run:
             if document.name not in self.written:
                 (stage.folder / document.name).write(document.read_bytes())
 
+    def _load_frames(self) -> list[_Given]:
+        """Leaves the data frames on the cluster, and gives the engine their first records."""
+        given: list[_Given] = []
+        for name, frame in self.request.frames.items():
+            table, head = guarded(name, partial(tables.load_frame, self.exchange, frame))
+            self.sources.append(_Source(name, table, head))
+            given.append((name, head.__arrow_c_stream__(), False))
+        return given
+
+    def _fetch_frames(self, receipt: Path) -> list[_Given]:
+        """Gives the engine all records, so that a check trusts nothing that a task has derived."""
+        # Timestamps are read in the zone of the run, whatever the session's is.
+        formats = _formats(receipt).values()
+        zone = next((format.partition(_ZONE)[2] for format in formats if _ZONE in format), "UTC")
+        given: list[_Given] = []
+        for name, frame in self.request.frames.items():
+            fetch = partial(tables.fetch_frame, self.exchange, frame, zone, self.folder)
+            records = guarded(name, fetch)
+            given.append((name, records.__arrow_c_stream__(), isinstance(records, pyarrow.Table)))
+        return given
+
     def _settings(self) -> str:
         widest = max((len(source.table.counts) for source in self.sources), default=1)
         listed = [
@@ -203,7 +222,8 @@ class _Run:
     def _copy(self, release: Location) -> str:
         """Copies a release to the driver, and returns the path of its receipt there.
 
-        The parts of its tables stay on the cluster. Empty files stand for them.
+        The parts of its tables stay on the cluster, and empty files stand for them. Only a check
+        against raw data needs them here.
         """
         receipt = release if release.is_file() else release / RECEIPT
         if not receipt.exists():
@@ -212,8 +232,10 @@ class _Run:
         self.mirrors[str(copy)] = str(release)
         receipt.download(copy / receipt.name)
         formats, parts = _formats(copy / receipt.name), defaultdict(list)
+        needs_parts = "receipt" in self.request.options and bool(self.request.frames)
         for name in sorted(release.files()):
-            if (part := _PART.fullmatch(name)) and " in parts" in formats.get(part[1], ""):
+            part = None if needs_parts else _PART.fullmatch(name)
+            if part and " in parts" in formats.get(part[1], ""):
                 parts[part[1]].append(release / name)
                 touch(copy, name)
             elif name != receipt.name:

@@ -1,4 +1,4 @@
-"""Loads data frames and released tables into the exchange."""
+"""Loads data frames and released tables into the exchange, or brings data frames to the driver."""
 
 from __future__ import annotations
 
@@ -7,6 +7,8 @@ import tempfile
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
+from itertools import chain
+from pathlib import Path
 from typing import Any
 
 import pyarrow
@@ -66,23 +68,28 @@ def check(name: object, frame: object) -> None:
             raise DataError(f"{name}: column {at + 1} `{column}`: another column has the same name")
 
 
-def load_frame(
-    exchange: Exchange, frame: DataFrame, zone: str | None
-) -> tuple[Table, pyarrow.Table]:
+def load_frame(exchange: Exchange, frame: DataFrame) -> tuple[Table, pyarrow.Table]:
     """Computes a data frame once, and returns it with its first records."""
-    step, names, zone = exchange.next_step(), frame.columns, zone or exchange.zone()
-    topic = f"records {step}"
-    # Spark would parse dots in column names.
-    numbered = frame.toDF(*(f"c{at}" for at in range(len(names))))
-    rows = numbered.mapInArrow(partial(_pack_batches, names, zone), "records binary")
-    tasks = range(exchange.load(topic, rows, partial(_seal, exchange.secret, topic, step)))
+    zone = exchange.zone()
+    topic, tasks = _send_frame(exchange, frame, zone)
     exchange.run(tasks, [topic], partial(_count_records, topic), is_small=True)
     table = counted(exchange, topic, in_files=False)
     if any(table.counts[1:]) and table.counts[0] < HEAD:
         exchange.run(tasks, [topic], partial(_continue_head, table), is_small=True)
     heads = _received(exchange, _HEADS, unpack)
-    empty = [] if heads else [_in_zone(to_arrow_schema(frame.schema).empty_table(), zone)]
-    return table, pyarrow.concat_tables(heads + empty)
+    return table, pyarrow.concat_tables(heads or [_empty(frame, zone)])
+
+
+def fetch_frame(
+    exchange: Exchange, frame: DataFrame, zone: str, folder: Path
+) -> pyarrow.Table | pyarrow.RecordBatchReader:
+    """Brings all records of a data frame into a folder of the driver, where they stay encrypted."""
+    topic, tasks = _send_frame(exchange, frame, zone)
+    inbox = exchange.receive(topic, tempfile.mkdtemp(dir=folder)).inbox
+    if not any(inbox.messages()):
+        return _empty(frame, zone)
+    partitions = (Task(number, inbox, exchange.secret).read(topic) for number in tasks)
+    return reader(chain.from_iterable(partitions))
 
 
 def load_parts(exchange: Exchange, parts: Sequence[Location]) -> Table:
@@ -116,6 +123,28 @@ def pack(table: pyarrow.Table, compression: str | None = None) -> bytes:
 def unpack(content: bytes) -> pyarrow.Table:
     options = pyarrow.ipc.IpcReadOptions(use_threads=False)
     return pyarrow.ipc.open_stream(content, options=options).read_all()
+
+
+def reader(bodies: Iterable[bytes]) -> pyarrow.RecordBatchReader:
+    """The records of one or more packed tables, which are unpacked one at a time."""
+    tables = map(unpack, bodies)
+    first = next(tables)
+    batches = (batch for table in chain([first], tables) for batch in table.to_batches())
+    return pyarrow.RecordBatchReader.from_batches(first.schema, batches)
+
+
+def _send_frame(exchange: Exchange, frame: DataFrame, zone: str) -> tuple[str, range]:
+    """Sends each partition to the task with its number. Returns the topic and these numbers."""
+    step, names = exchange.next_step(), frame.columns
+    topic = f"records {step}"
+    # Spark would parse dots in column names.
+    numbered = frame.toDF(*(f"c{at}" for at in range(len(names))))
+    rows = numbered.mapInArrow(partial(_pack_batches, names, zone), "records binary")
+    return topic, range(exchange.load(topic, rows, partial(_seal, exchange.secret, topic, step)))
+
+
+def _empty(frame: DataFrame, zone: str) -> pyarrow.Table:
+    return _in_zone(to_arrow_schema(frame.schema).empty_table(), zone)
 
 
 def _received(exchange: Exchange, topic: str, parse: Callable[[bytes], Any]) -> list[Any]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import json
 import os
 from collections.abc import Iterable, Iterator
@@ -17,7 +16,7 @@ from pyspark import TaskContext
 
 from .. import _native
 from .exchange import Message, Task
-from .tables import Table, count_message, pack, unpack
+from .tables import Table, count_message, pack, reader, unpack
 
 # The bytes of released records that a task splits by file at a time.
 _HELD = 64 << 20
@@ -108,10 +107,7 @@ class _Capsule:
 
 
 def _stream(bodies: Iterable[bytes]) -> object:
-    tables = map(unpack, bodies)
-    first = next(tables)
-    batches = (batch for table in itertools.chain([first], tables) for batch in table.to_batches())
-    return pyarrow.RecordBatchReader.from_batches(first.schema, batches).__arrow_c_stream__()
+    return reader(bodies).__arrow_c_stream__()
 
 
 def _tables(batches: Iterable[pyarrow.RecordBatch]) -> Iterator[pyarrow.Table]:
