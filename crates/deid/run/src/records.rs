@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::sync::Arc;
 
 use medveil_decisions::{FileAccount, Recorder};
 use medveil_deid_core::assess::Assessment;
