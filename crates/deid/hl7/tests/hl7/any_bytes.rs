@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use medveil_deid_core::plan::{Plan, builtin};
-use medveil_hl7::{Executor, Fault, MessageError};
+use medveil_hl7::{Executor, Fault, FileError, MessageError};
 use proptest::prelude::*;
 
 use crate::common::{job, plan, run_with, study};
@@ -82,6 +82,16 @@ proptest! {
                 |error: MessageError| !matches!(error.fault, Fault::Refused(_) | Fault::Untold);
             prop_assert!(!again.is_err_and(unread), "what was released is no message");
             prop_assert!(!keeps_all || bytes.ends_with(&out));
+        }
+    }
+
+    #[test]
+    fn what_is_released_can_be_proved(bytes in bytes(), more in bytes()) {
+        for (executor, plan, _) in PLANS.iter() {
+            // It checks the release itself.
+            let done = run_with(executor, plan, &[&bytes[..], &more].concat(), &job(1, 1));
+            let Err(FileError::Message { error, .. }) = done else { continue };
+            prop_assert_ne!(error.fault, Fault::Distorted);
         }
     }
 

@@ -87,9 +87,12 @@ pub fn run_with(
     let account = Some(FileAccount::new(&recorder, "file"));
     let outcome = deidentify(input, outgoing, &terms, &mut patients, account, job)?;
 
+    // Only a whole run adds the labels of local recoding.
     let decisions = proof::decisions(recorder);
-    let proof = proof::prove(executor, plan, [input, &out], &decisions);
-    assert!(proof.contradicted == 0, "{:?} in {}", proof.contradictions, out.escape_ascii());
+    if !plan.recodes_locally() {
+        let proof = proof::prove(executor, plan, [input, &out], &decisions);
+        assert!(proof.contradicted == 0, "{:?} in {}", proof.contradictions, out.escape_ascii());
+    }
     Ok(Done { out, outcome, decisions, patients: patients.finish() })
 }
 
