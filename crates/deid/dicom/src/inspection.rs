@@ -171,6 +171,11 @@ impl Inspector {
         masks.flat_map(|mask| mask.areas.iter().cloned()).collect()
     }
 
+    /// Whether the plan has answers of the steward.
+    pub fn has_answers(&self) -> bool {
+        !self.decisions.is_empty()
+    }
+
     /// Whether the steward has rejected an image, and whether its series.
     pub fn rejections(&self, set: &DataSet<'_>, record: &Record<'_>) -> [bool; 2] {
         [self.image_id(record), self.series_id(set, record)]

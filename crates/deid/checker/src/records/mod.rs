@@ -48,6 +48,8 @@ pub struct RecordCheck<'a> {
     comparison: Comparison,
     memory: Memory<'a>,
     totals: Totals,
+    /// The number of the current record.
+    number: u64,
 }
 
 #[derive(Default)]
@@ -75,6 +77,7 @@ impl<'a> RecordFile<'a> {
             comparison: Comparison::default(),
             memory: Memory::default(),
             totals: Totals { classes, ..Totals::default() },
+            number: 0,
         }
     }
 
@@ -98,6 +101,18 @@ impl<'a> RecordFile<'a> {
 impl RecordCheck<'_> {
     /// Checks one record of the source, with its release if it has one.
     pub fn check(&mut self, record: &Record<'_>, pair: RecordPair<'_>, decisions: &[Decision]) {
+        self.check_numbered(record.origin().1, record, pair, decisions);
+    }
+
+    /// The same for a record whose noise does not depend on its `number`, as on a node's images.
+    pub fn check_numbered(
+        &mut self,
+        number: u64,
+        record: &Record<'_>,
+        pair: RecordPair<'_>,
+        decisions: &[Decision],
+    ) {
+        self.number = number;
         let read = self.fields.read(&mut *self.reader, pair);
         if read.is_ok() {
             self.totals.counts.count(&self.fields, self.comparison.compare(&self.fields));
@@ -126,7 +141,7 @@ impl RecordCheck<'_> {
         let proof = &mut self.totals.findings.proof;
         match fault {
             Some(fault) if self.terms.is_recorded() => {
-                proof.contradict(self.file.path, Some(record.origin().1), None, fault);
+                proof.contradict(self.file.path, Some(number), None, fault);
             }
             Some(fault) => {
                 proof.unproved += 1;
@@ -173,9 +188,9 @@ impl RecordCheck<'_> {
         is_bound: bool,
     ) {
         self.align(record, source, decisions, true);
-        let RecordCheck { file, terms, reader, fields, comparison, memory, totals } = self;
+        let RecordCheck { file, terms, reader, fields, comparison, memory, totals, number } = self;
         let Findings { proof, census, .. } = &mut totals.findings;
-        let number = record.origin().1;
+        let number = *number;
 
         let site = |field: &Field| Site {
             file: file.path,
@@ -235,7 +250,7 @@ impl RecordCheck<'_> {
         reason: Withheld,
         read: Result<(), Malformed>,
     ) {
-        let (path, number) = (self.file.path, record.origin().1);
+        let (path, number) = (self.file.path, self.number);
         let patients = if read.is_ok() { self.fields.source.patients() } else { &[] };
         let refusers = self.terms.study.refusers();
         let Findings { proof, census, .. } = &mut self.totals.findings;

@@ -17,7 +17,7 @@ use crate::part10::text_of;
 use crate::picture::{PHOTOMETRIC, PLANAR, Shape};
 use crate::pixels::PIXELS;
 use crate::recode::ATTRIBUTES;
-use crate::rules::{Decision, GONE};
+use crate::rules::{Decision, Fate, GONE};
 use crate::stamp::{PixelWork, Stamp};
 
 impl Listing<'_, '_> {
@@ -50,7 +50,10 @@ impl Listing<'_, '_> {
                 self.addition(addition, old, &new, around);
             }
             let mut rest = released.elements.clone();
-            rest.retain(|located| !self.is_constant(located, &stamp));
+            rest.retain(|(element, _)| !self.is_constant(element.tag, &stamp));
+            if rules.is_recoded {
+                rest.retain(|located| !self.list_new_trait(located, old, &new, around));
+            }
             self.pair(&mut members, &rest, Places::ROOT);
         }
 
@@ -94,14 +97,30 @@ impl Listing<'_, '_> {
     }
 
     /// Whether a released element is the run's own, and has no member of the source.
-    fn is_constant(&self, (element, end): &Located, stamp: &Stamp) -> bool {
-        // Local recoding gives every image a sex and a birth date, which may be empty.
-        let is_empty_trait = element.value == *end
-            && self.context.rules.is_recoded
-            && ATTRIBUTES.iter().any(|(.., tag)| *tag == element.tag);
-        is_empty_trait
-            || self.is_set(element.tag)
-            || stamp.elements().iter().any(|(tag, _)| *tag == element.tag)
+    fn is_constant(&self, tag: Tag, stamp: &Stamp) -> bool {
+        self.is_set(tag) || stamp.elements().iter().any(|(own, _)| *own == tag)
+    }
+
+    /// Lists a released element if it is a trait that the source lacks, and returns whether it is.
+    /// Local recoding gives an image the labels of its class, and at least an empty sex and birth.
+    fn list_new_trait(
+        &mut self,
+        (element, _): &Located,
+        old: &DataSet<'_>,
+        new: &DataSet<'_>,
+        around: Surroundings<'_>,
+    ) -> bool {
+        let Element { tag, vr, .. } = *element;
+        if old.element(tag).is_some() || !ATTRIBUTES.iter().any(|(.., own)| *own == tag) {
+            return false;
+        }
+        let (decision, label) = (self.context.rules.decide(tag, vr, &[]), new.text(tag));
+        let field = self.field(element, decision, around);
+        if vr != representation(tag) || decision.fate == Fate::Remove && !label.is_empty() {
+            self.contradict(field.place);
+        }
+        self.fields.released.push(field, listed(tag, &label));
+        true
     }
 
     fn compare_header(

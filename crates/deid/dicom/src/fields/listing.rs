@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use dicom_core::{Tag, VR};
 use medveil_decisions::fields::{Duty, Field, FieldPair, Malformed, Place, Role};
-use medveil_deid_core::kind::Kind;
+use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::relabel::Fact;
 
 use super::outline::Treatment;
@@ -110,11 +110,10 @@ impl<'a> Listing<'a, '_> {
 
     pub fn member(&mut self, member: &Member, around: Surroundings<'_>) -> Result<(), Malformed> {
         let field = self.field(&member.element, member.decision, around);
-        if let Some((element, end)) = member.released {
-            let is_announced = end == element.value || self.has_same_vr(member, field, around);
-            if !is_announced || member.is_gone() && end == element.value {
-                self.contradict(field.place);
-            }
+        // An empty element is no field, so it is judged here.
+        let is_left = member.released.is_some() && self.released_value(member).is_empty();
+        if is_left && member.is_gone() || !self.has_same_vr(member, field, around) {
+            self.contradict(field.place);
         }
         if member.element.vr == VR::SQ {
             return self.sequence(member, field, around);
@@ -145,6 +144,7 @@ impl<'a> Listing<'a, '_> {
             (_, Some(_)) => (Role::Detail, None),
             (_, None) => (if around.is_detail { Role::Detail } else { Role::None }, None),
         };
+        let kind = kind.or_else(|| identifier_of_patient(tag));
         Field {
             place: self.places.within(around.place, tag),
             role,
@@ -260,6 +260,12 @@ impl<'a> Listing<'a, '_> {
             self.fields.released.close(released);
         }
     }
+}
+
+/// The kind of an attribute that identifies the patient directly.
+fn identifier_of_patient(tag: Tag) -> Option<Kind> {
+    let known = if tag.0 == 0x0010 { attribute_of(tag) } else { None };
+    known?.kind.filter(|kind| kind.class() == Class::DirectIdentifier)
 }
 
 /// The bytes between the tag and the length of an explicit element: its VR, and those reserved.

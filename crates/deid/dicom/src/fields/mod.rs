@@ -24,17 +24,21 @@ mod reader;
 mod values;
 
 use medveil_decisions::Decision;
+use medveil_deid_core::action::Reads;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::study::{Record, Study};
+use medveil_deid_core::study::{Prf, Record, Study};
+use medveil_scratch::Content;
 
 pub use self::outline::Outlines;
 pub(crate) use self::outline::Treatment;
-use self::outline::Unpacked;
+use self::outline::{Outline, Unpacked};
 pub use self::reader::ImageFields;
 use crate::fault::{FilesError, PlanFault};
 use crate::files::Image;
 use crate::rules::Rules;
+use crate::store::Store;
 
 /// A plan's rules for images, bound to a study for a check.
 pub struct ImageReading {
@@ -53,7 +57,7 @@ pub struct ImagePair<'a> {
 }
 
 impl ImageReading {
-    /// `limit` is the largest size to which the data set or a frame of a released image may unpack.
+    /// `limit` is the largest size to which the data set or a frame of a source may unpack.
     ///
     /// # Errors
     /// A rule whose place is invalid or whose action cannot be bound.
@@ -64,6 +68,33 @@ impl ImageReading {
     /// A reader that also compares all that a run only counts.
     pub fn fields(&self) -> ImageFields<'_> {
         ImageFields::checking(&self.rules)
+    }
+
+    /// The leaf of a source, for its [`Record`]. Only noise and the steward's answers depend on it.
+    /// Without them it is zero, which saves most of a check's time.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn leaf_if_needed(
+        &self,
+        image: &Image,
+        key: &Prf,
+        job: &Job<'_>,
+    ) -> Result<Hash, FilesError> {
+        let mut actions = self.rules.actions.iter();
+        let may_draw = actions.any(|action| action.transform.reads() == Reads::Record);
+        if !may_draw && !self.rules.inspector.has_answers() {
+            return Ok(Hash::default());
+        }
+        let file = Content::open(&image.path).map_err(|error| image.unreadable(error))?;
+        image.leaf(key, Store::File(&file, job.cancelled))
+    }
+
+    /// The SOP Instance UID that a run gives to the source, which may be empty. `None` if the
+    /// source is malformed.
+    pub fn new_instance_uid(&self, outlines: &Outlines, record: &Record<'_>) -> Option<String> {
+        let source = Outline::of_source(outlines.source())?;
+        Some(self.fields().new_instance_uid(&source.own_set()?, record).unwrap_or_default())
     }
 
     /// Reads both files, and proves their pixels. The outline of a malformed file is empty.
@@ -82,7 +113,9 @@ impl ImageReading {
         outlines.set_source(source.head(), source.body(), source.frame.encoding);
 
         let Some(file) = pair.released else { return Ok(outlines) };
-        let released = Unpacked::load(file, limit, job)?.filter(|image| !image.has_surplus);
+        // New UIDs may be far longer than old ones, but no release unpacks to any size.
+        let most = source.bytes.len().saturating_mul(32).saturating_add(1 << 20);
+        let released = Unpacked::load(file, most, job)?.filter(|image| !image.has_surplus);
         let Some(released) = released else { return Ok(outlines) };
         let proof = pixels::Proof { rules: &self.rules, record, decisions: pair.decisions, limit };
         let treatment = proof.run(&source, &released).map_err(|error| file.unreadable(error))?;

@@ -4,7 +4,7 @@ use dicom_core::VR;
 use medveil_deid_core::job::Job;
 
 use crate::element::{Element, Encoding, is_text};
-use crate::facts::{DataSet, PATIENT_ID, index};
+use crate::facts::{DataSet, index};
 use crate::fault::{FilesError, ImageError};
 use crate::files::Image;
 use crate::input::Input;
@@ -62,12 +62,12 @@ impl Outlines {
         &self.released
     }
 
-    /// The path that the released image's own UIDs give it, and its Patient ID.
-    pub fn released_identity(&self) -> Option<(String, Vec<u8>)> {
+    /// The path that the released image's own UIDs give it.
+    pub fn released_name(&self) -> Option<String> {
         let (_, outline) = Outline::of_release(&self.released)?;
         let set = outline.set(Letters::default());
         let uids = NAMING_UIDS.map(|tag| text_of(set.value(tag).unwrap_or_default()));
-        Some((released_name(&uids), set.value(PATIENT_ID).unwrap_or_default().to_vec()))
+        Some(released_name(&uids))
     }
 
     pub(crate) fn clear(&mut self) {

@@ -1,6 +1,5 @@
 //! The [`FieldReader`] for images.
 
-use dicom_core::Tag;
 use medveil_decisions::Withheld;
 use medveil_decisions::fields::{
     CleanerInput, Derived, Duty, Exemption, Field, FieldPair, FieldReader, Malformed, Place,
@@ -18,9 +17,9 @@ use crate::actions::{Operand, Patient};
 use crate::context::Context;
 use crate::element::representation;
 use crate::faces;
-use crate::facts::DataSet;
+use crate::facts::{DataSet, INSTANCE};
 use crate::own::OwnValues;
-use crate::part10::{NAMING_UIDS, released_name, text_of};
+use crate::part10::text_of;
 use crate::pixels::is_directory;
 use crate::rules::{Fate, Form, Rules};
 use crate::spelling::{dummy, fit, spell};
@@ -66,15 +65,12 @@ impl<'a> ImageFields<'a> {
         ImageFields { purpose: Purpose::Checking, ..ImageFields::counting(rules) }
     }
 
-    /// The path that a run gives to a source; `None` if it is malformed.
-    pub fn released_name(&self, source: &[u8], record: &Record<'_>) -> Option<String> {
-        let outline = Outline::of_source(source)?;
-        let set = outline.own_set()?;
-        let uids = NAMING_UIDS.map(|tag| self.released_uid(&set, tag, record).unwrap_or_default());
-        Some(released_name(&uids))
-    }
-
-    fn released_uid(&self, set: &DataSet<'_>, tag: Tag, record: &Record<'_>) -> Option<String> {
+    pub(super) fn new_instance_uid(
+        &self,
+        set: &DataSet<'_>,
+        record: &Record<'_>,
+    ) -> Option<String> {
+        let tag = INSTANCE;
         let (vr, value) = (set.element(tag)?.0.vr, set.value(tag)?);
         let (decision, text) = (self.rules.decide(tag, vr, &[]), text_of(value));
         match decision.fate {
@@ -247,7 +243,6 @@ impl FieldReader for ImageFields<'_> {
     }
 
     fn cleaner_input(&mut self, field: SourceField<'_>) -> CleanerInput {
-        field.record.tell(|| self.people.clone());
         let reads_patient = matches!(
             self.derivations[field.field.note as usize],
             Derivation::Action { action, .. } if !self.rules.action(action).by_value
@@ -257,6 +252,10 @@ impl FieldReader for ImageFields<'_> {
             subject: field.patient.filter(|_| reads_patient).map(str::to_owned),
             exemption: Exemption::None,
         }
+    }
+
+    fn told(&mut self, _: &[u8]) -> Option<Vec<(Kind, String)>> {
+        Some(self.people.clone())
     }
 
     fn shows(&self, cleaned: &str, released: &str) -> bool {

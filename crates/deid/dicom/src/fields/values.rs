@@ -67,7 +67,8 @@ impl Listing<'_, '_> {
                     self.screen(field, new, letters);
                 }
                 // Only a value that may get a label is needed as a text.
-                match field.kind.and_then(|_| text_of_both([old, new], vr, letters)) {
+                let is_labelled = matches!(field.role, Role::Trait | Role::Fact);
+                match is_labelled.then(|| text_of_both([old, new], vr, letters)).flatten() {
                     Some(texts) => self.parts(member, field, None, texts),
                     None => self.judged(field, [old, new], false, old == new),
                 }
@@ -125,7 +126,9 @@ impl Listing<'_, '_> {
         if !old.is_empty() {
             self.fields.source.push(field, AS_READ);
         }
-        if !new.is_empty() {
+        if !new.is_empty() && new == old {
+            self.fields.released.push(field, AS_READ);
+        } else if !new.is_empty() {
             self.contradict(field.place);
         }
     }
@@ -168,7 +171,7 @@ impl Listing<'_, '_> {
             let counterpart = counterparts.next().unwrap_or_default();
             if !part.is_empty() {
                 self.source_part(member, field, action, [part, counterpart]);
-            } else if is_aligned && !counterpart.is_empty() {
+            } else if is_aligned && !counterpart.is_empty() && field.role != Role::Trait {
                 self.contradict(field.place);
             }
         }

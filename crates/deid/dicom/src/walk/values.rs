@@ -1,7 +1,7 @@
 //! Writes the values that an action changes.
 
 use dicom_core::VR;
-use medveil_deid_core::action::{Effect, Refusal};
+use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
 
 use super::{Stop, Walk};
 use crate::actions::Operand;
@@ -27,7 +27,8 @@ impl Walk<'_, '_> {
         // The model for notes takes the names of series and organs for those of people.
         let is_term = cleans_text
             && matches!(element.vr, VR::LO | VR::SH)
-            && !self.identifiers.are_in(element.tag, element.vr, text.trim_matches([' ', '\0']));
+            && !self.identifiers.are_in(element.tag, element.vr, text.trim_matches([' ', '\0']))
+            && !self.has_known_identifier(action, &text);
         let mut new = String::new();
         let (mut changed, mut left) = (false, false);
         for (at, part) in text.split('\\').enumerate().filter(|_| !is_term) {
@@ -69,6 +70,17 @@ impl Walk<'_, '_> {
             Some(bytes) => self.write(element, encoding, &bytes),
             None => self.remove(element, encoding, decision),
         }
+    }
+
+    /// Whether a text has an identifier that the cleaner knows, also from other files.
+    fn has_known_identifier(&self, action: u16, text: &str) -> bool {
+        let Some(rules) = self.context.rules.action(action).transform.span_rules() else {
+            return false;
+        };
+        let subject = Some(Secret(&self.patient.subject)).filter(|id| !id.0.is_empty());
+        let cell = Cell { value: Secret(text), subject, record: self.record, occurrence: 0 };
+        self.record.told().iter().any(|(kind, value)| rules.has_identifier(text, *kind, value))
+            || rules.has_indexed_identifier(&cell, text)
     }
 
     /// Applies an action to one value. If it is replaced, the new text is `scratch.value`.

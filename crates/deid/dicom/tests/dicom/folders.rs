@@ -1,18 +1,15 @@
 //! Folders of large images, which are hashed in pairs, read into used buffers, or streamed.
 
-use std::num::NonZeroUsize;
 use std::path::Path;
-use std::sync::atomic::AtomicBool;
 
 use medveil_decisions::{FileAccount, Recorder};
 use medveil_deid_core::assess::Assessor;
-use medveil_deid_core::csv::dialect::Hints;
-use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Invalid, Plan};
 use medveil_dicom::{Done, Executor, FilesError, Image, Terms, deidentify, hash, spec};
 use medveil_scratch::SpillStore;
 
+use crate::common::checked::{job, keys};
 use crate::common::pictures::{self, JPEG, RLE, fragments, run_length};
 use crate::common::{EXPLICIT, element, holds, plan, released, rule, study, with};
 
@@ -31,28 +28,6 @@ fn slices(folder: &Path) -> Vec<Image> {
 fn image(path: &Path) -> Image {
     let name = path.file_name().unwrap().display().to_string();
     Image { path: path.to_owned(), name, size: path.metadata().unwrap().len() }
-}
-
-fn job(threads: usize, memory: usize) -> Job<'static> {
-    static CANCELLED: AtomicBool = AtomicBool::new(false);
-    Job {
-        threads: NonZeroUsize::new(threads).unwrap(),
-        memory,
-        max_record: memory,
-        hints: Hints::default(),
-        cancelled: &CANCELLED,
-        progress: &|_| {},
-    }
-}
-
-fn keys() -> FileKeys {
-    let study = study();
-    FileKeys {
-        input_leaves: study.prf(&["in"]),
-        output_leaves: study.prf(&["out"]),
-        noise: study.noise("images"),
-        kinds: None,
-    }
 }
 
 fn release(images: &[Image], out: &Path, job: &Job<'_>) -> Result<Done, FilesError> {

@@ -4,8 +4,10 @@
 use std::io::Write;
 use std::path::Path;
 
+use medveil_deid_core::plan::Plan;
 use medveil_dicom::{Fault, Outcome};
 
+use crate::common::checked::Bench;
 use crate::common::frames::Frame;
 use crate::common::pictures::{self, JPEG, RLE, block, fragments};
 use crate::common::{EXPLICIT, element, file, item, patient, plan, rule, run};
@@ -105,9 +107,8 @@ fn most_memory() -> usize {
 #[test]
 fn damaged_images_never_panic_and_never_take_more_memory_than_allowed() {
     in_own_process("damaged_images_never_panic_and_never_take_more_memory_than_allowed", || {
-        let clean = "[dicom]\nclean = [\"pixel-data\"]\nretain = [\"safe-private\"]\n";
-        let all = format!("{}{clean}", rule("dicom = \"*\"", "\"keep\""));
-        let plans = [plan(""), plan(clean), plan(&all)];
+        let [clean, all] = covering_plans();
+        let plans = [plan(""), clean, all];
         let images = images();
         for (name, image) in &images {
             assert!(matches!(run(&plans[1], image), Ok(Outcome::Released(_))), "{name}");
@@ -130,6 +131,42 @@ fn damaged_images_never_panic_and_never_take_more_memory_than_allowed() {
         let more = most_memory() - before;
         assert!(more < 32 << 10, "{more} kB");
     });
+}
+
+/// A plan that covers text, and one that also keeps all attributes.
+fn covering_plans() -> [Plan; 2] {
+    let clean = "[dicom]\nclean = [\"pixel-data\"]\nretain = [\"safe-private\"]\n";
+    [plan(clean), plan(&format!("{}{clean}", rule("dicom = \"*\"", "\"keep\"")))]
+}
+
+#[test]
+fn the_checker_accepts_whatever_a_run_makes_of_a_damaged_image() {
+    let (plans, images, mut dice) = (covering_plans(), images(), Dice(2));
+    let benches = plans.each_ref().map(|plan| Bench::new(plan, 1 << 20));
+    let mut released = 0;
+    for (_, image) in images.iter().cycle().take(700) {
+        let mut image = image.clone();
+        dice.damage(&mut image);
+        released += usize::from(benches[dice.below(2)].release(&image).released.is_some());
+    }
+    assert!((20..690).contains(&released), "{released}");
+}
+
+#[test]
+fn the_checker_finds_any_changed_byte_of_a_release() {
+    let plans = covering_plans();
+    let bench = Bench::new(&plans[0], 1 << 20);
+    let forms = ["run-length", "private-in-sequences"];
+    for (name, image) in images().into_iter().filter(|(name, _)| forms.contains(name)) {
+        let checked = bench.release(&image);
+        let honest = checked.released.clone().unwrap();
+        // The attributes come first. Some of the pixels are enough.
+        for at in (0..honest.len()).filter(|at| *at < 1200 || at % 97 == 0) {
+            let mut edited = honest.clone();
+            edited[at] ^= 1;
+            assert!(checked.proof(Some(&edited)).contradicted > 0, "{name}, byte {at}");
+        }
+    }
 }
 
 #[test]

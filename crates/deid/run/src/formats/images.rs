@@ -397,7 +397,7 @@ fn notes(withheld: &[(String, Reason)]) -> Vec<Words> {
 pub const MAX_IMAGE: usize = 256 << 20;
 
 /// The images below a folder, in the order of their names.
-fn list(folder: &Path) -> Result<Vec<Image>, String> {
+pub(crate) fn list(folder: &Path) -> Result<Vec<Image>, String> {
     match discover_plain(&[folder.to_owned()]) {
         Ok(found) => Ok(found.files.iter().flat_map(|source| source.images()).cloned().collect()),
         // A plan may withhold all of them.

@@ -46,12 +46,13 @@ pub(super) fn image_names(folder: &Path) -> io::Result<Vec<String>> {
     Ok(names(folder)?.into_iter().filter(|name| name.ends_with(".dcm")).collect())
 }
 
-fn below_patient(name: &str) -> &str {
+/// The path of an image without the folder of its patient.
+pub(crate) fn below_patient(name: &str) -> &str {
     name.rmatch_indices('/').nth(2).map_or(name, |(at, _)| &name[at + 1..])
 }
 
 /// Percent-encodes an ID, so that it is one path component and differs from all others.
-fn folder_name(patient: &[u8]) -> String {
+pub(crate) fn folder_name(patient: &[u8]) -> String {
     if patient.is_empty() {
         return "no.patient.id".into();
     }

@@ -5,6 +5,7 @@
     reason = "not every test needs all of it; a test stops where something is missing"
 )]
 
+pub mod checked;
 pub mod frames;
 pub mod pictures;
 
@@ -97,8 +98,9 @@ pub fn run(plan: &Plan, file: &[u8]) -> Result<Outcome, ImageError> {
     executor.image(file.to_vec(), &noise.record(0, [0; 32]), &mut executor.scratch())
 }
 
-/// The name and the bytes of a released image.
+/// The name and the bytes of a released image. The checker must prove it.
 pub fn released(plan: &Plan, file: &[u8]) -> (String, Vec<u8>) {
+    checked::Bench::new(plan, 1 << 20).release(file);
     match run(plan, file).unwrap() {
         Outcome::Released(image) => (image.name.clone(), image.parts().concat()),
         other => panic!("{other:?}"),

@@ -2,6 +2,7 @@
 //! checker must still find what is false.
 
 mod bad_input;
+mod dicom;
 mod notes;
 mod tables;
 
