@@ -316,7 +316,7 @@ fn release_visits(hospital: &Hospital, files: &[Input], plan: Plan) -> String {
 }
 
 /// All stays lie near the ends of their short period, so this plan must not truncate dates.
-fn one_visit() -> Plan {
+pub(crate) fn one_visit() -> Plan {
     Plan::from_toml(&builtin::text(ONE_VISIT).unwrap().replace(", truncate = true", "")).unwrap()
 }
 

@@ -3,6 +3,7 @@
 
 mod bad_input;
 mod dicom;
+mod hl7;
 mod notes;
 mod tables;
 
