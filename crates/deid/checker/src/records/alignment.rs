@@ -99,6 +99,11 @@ impl Alignment<'_, '_> {
         if self.fields.released.is_empty() || source.is_empty() {
             return self.fields.released.is_empty() || self.add_all(0, Fault::AddedValue);
         }
+        // No field may escape the check by standing beside the root.
+        let outside = self.fields.released.extent(0).end;
+        if outside < self.fields.released.len() {
+            return self.add_all(outside, Fault::AddedValue);
+        }
         self.members(Within { group: 0, entry: 0 }, 0, is_final)
     }
 

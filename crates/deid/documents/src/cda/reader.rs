@@ -113,11 +113,6 @@ impl Cda<'_> {
             runs: Vec::new().into_iter(),
         };
         reader.number_targets(root, false, &mut 0);
-
-        let is_alone = self.document.root().children().count() == 1;
-        if !is_alone || !self.document.input_text().starts_with(DECLARATION) {
-            reader.stray();
-        }
         reader.element(root, Scope::Free(None));
     }
 }
@@ -216,7 +211,7 @@ impl<'a, 'x> Reader<'a, 'x, '_> {
                 (None, V3) | (Some("sdtc"), SDTC) | (Some("xsi"), XSI) | (Some("xml"), _)
             )
         });
-        if !is_declared {
+        if !is_declared || node.parent().is_some_and(has_more_than_the_root) {
             self.stray();
         }
         // Without an empty cell, the others would stand under the wrong headings.
@@ -399,6 +394,12 @@ impl<'a, 'x> Reader<'a, 'x, '_> {
             self.unwanted(OTHER, "syntax");
         }
     }
+}
+
+/// Whether a node is the whole document, and has more than the usual declaration and one element.
+fn has_more_than_the_root(node: Node<'_, '_>) -> bool {
+    let is_declared = node.document().input_text().starts_with(DECLARATION);
+    node.is_root() && (!is_declared || node.children().count() > 1)
 }
 
 /// It comes last among the attributes, since a release may add it.

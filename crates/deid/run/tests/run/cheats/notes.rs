@@ -2,13 +2,17 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::sync::atomic::AtomicBool;
 
 use medveil_checker::Fault;
 use medveil_decisions::{Decision, Withheld};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::spans::Span;
+use medveil_errors::Coded;
+use medveil_run::verify;
 
 use super::{Case, Forgery};
+use crate::common::runs;
 
 const NAME: &str = "Ilse Brandvold";
 const NAME_TAG: &str = "[person-name]";
@@ -198,8 +202,16 @@ fn an_added_note_is_found() {
         let own = forgery.path(&note.file);
         let added = own.with_file_name("second").with_extension(own.extension().unwrap());
         fs::copy(own, added).unwrap();
-        assert!(forgery.faults().contains(&Fault::AddedRecord), "{}", note.file);
+
+        let (receipt, cancelled) = (forgery.path("receipt.json"), AtomicBool::new(false));
+        let checks = verify(&receipt, None, &runs::job(&cancelled)).unwrap().checks;
+        let failed = checks.iter().filter_map(|check| check.difference.as_ref());
+        assert_eq!(Vec::from_iter(failed.map(Coded::code)), ["verify.extra_file"]);
     }
+    let row = column_with(WORDS);
+    let forgery = row.case.forge();
+    forgery.edit(TABLE, |text| format!("{text}{}\n", text.lines().next_back().unwrap()));
+    assert_eq!(forgery.faults(), [Fault::AddedRecord].into());
 }
 
 #[test]
@@ -236,7 +248,7 @@ fn a_text_that_the_run_has_extracted_differently_is_unproved_and_accuses_nobody(
         let mut forgery = note.case.forge();
         assert_eq!(forgery.proof().unproved, 0, "{}", note.file);
 
-        forgery.edit(&note.file, |text| text.replacen("has no", "has, no", 1));
+        forgery.edit(&note.file, |text| text.replacen("has no", "has - no", 1));
         for decision in forgery.decisions(&note.file, note.record) {
             match decision {
                 Decision::Extracted(fingerprint) => *fingerprint += 1,
