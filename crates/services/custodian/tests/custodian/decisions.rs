@@ -27,7 +27,8 @@ fn hospital(has_newest_rules: bool) -> World {
     world
 }
 
-/// A release that commits to no decisions, as one of Medveil 0.4.
+/// A release that commits to no decisions, as one of Medveil 0.4. Its pseudonyms are today's,
+/// so it is honest only under a name that implies no earlier rules.
 fn without_decisions(
     world: World,
     engine: &'static str,
@@ -55,7 +56,7 @@ fn missing_decisions_convict_under_rules_6_whichever_engine_is_named() {
 
 #[test]
 fn a_release_from_before_rules_6_passes_without_decisions_also_after_the_vote() {
-    let (world, request) = without_decisions(hospital(false), ENGINES[0], |_, _| {});
+    let (world, request) = without_decisions(hospital(false), ENGINES[1], |_, _| {});
     world.chain().adopt_newest_rules();
     let found = audited(&world, request, 60);
     assert_eq!(found.findings, []);
@@ -91,7 +92,7 @@ fn only_a_release_without_decisions_gets_no_verdict_where_the_rules_may_have_cha
     }
 
     for change in [amend, edit_stages] {
-        let (world, request) = without_decisions(hospital(false), ENGINES[0], change);
+        let (world, request) = without_decisions(hospital(false), ENGINES[1], change);
         let id = challenge(&world, request, 100);
         world.keeper().turn().unwrap();
         let found = judge(&world.book, id, &sealed(&world, id), &secret(), world.home.path());
