@@ -4,6 +4,7 @@
 use medveil_deid_core::flat::Table;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::relabel::Fact;
+use memchr::memmem;
 
 use crate::masking::STATUS_ELEMENTS;
 use crate::model::{Element, Model, TypeId};
@@ -28,6 +29,11 @@ pub(crate) fn trait_kind(path: &str) -> Option<Kind> {
     });
     let first = kinds.next()?;
     first.filter(|_| kinds.all(|kind| kind == first))
+}
+
+/// Whether JSON may hold a Patient. An escape could spell the type in another way.
+pub(crate) fn may_hold_patient(json: &[u8]) -> bool {
+    memmem::find(json, b"\"Patient\"").is_some() || memmem::find(json, b"\\u00").is_some()
 }
 
 /// Whether an element of a resource is an attribute of a patient, or may repeat one.

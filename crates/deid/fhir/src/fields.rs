@@ -17,11 +17,12 @@ use std::sync::Arc;
 
 use foldhash::HashMap;
 use medveil_decisions::fields::{
-    CleanerInput, Derived, Exemption, Field, FieldPair, FieldReader, Fields, Malformed, Place,
-    RecordPair, SourceField,
+    CleanerInput, Derived, Duty, Exemption, Field, FieldPair, FieldReader, Fields, Malformed,
+    Place, RecordPair, Role, SourceField,
 };
 use medveil_decisions::{Decision, Withheld};
 use medveil_deid_core::action::{Effect, Transform};
+use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::Record;
 
 use self::lister::{Lister, Side, remove};
@@ -31,7 +32,8 @@ use crate::actions::{ActionMemory, Actions, Operand};
 use crate::concepts::{CLINICAL, codings_with_label, is_standard};
 use crate::conditional::ConditionalReferences;
 use crate::content::Content;
-use crate::facts::table;
+use crate::facts::{may_hold_patient, table};
+use crate::named::named;
 use crate::node::Node;
 use crate::people::PatientFinder;
 use crate::plain_text::{PLAIN_MEDIA_TYPE, Wrapping, without_id};
@@ -60,6 +62,8 @@ pub struct FhirFields<'a> {
     is_dropped: bool,
     /// Whether the targets of searches are taken from the decisions.
     is_part: bool,
+    /// Whether the run must have removed all that repeats the traits of patients.
+    is_recoded: bool,
 }
 
 impl<'a> FhirFields<'a> {
@@ -75,6 +79,7 @@ impl<'a> FhirFields<'a> {
             source: String::new(),
             is_dropped: false,
             is_part: false,
+            is_recoded: false,
         }
     }
 
@@ -82,6 +87,23 @@ impl<'a> FhirFields<'a> {
     #[must_use]
     pub fn of_part(self, is_part: bool) -> Self {
         FhirFields { is_part, ..self }
+    }
+
+    /// States whether the patients of the release are known to be recoded.
+    #[must_use]
+    pub fn recoded(self, is_recoded: bool) -> Self {
+        FhirFields { is_recoded, ..self }
+    }
+
+    /// Whether the rules release a trait of a patient in a record, which local recoding then gets.
+    pub fn has_traits(&mut self, record: &[u8]) -> bool {
+        let mut fields = Fields::default();
+        if !may_hold_patient(record) || self.read_source(record, &mut fields).is_none() {
+            return false;
+        }
+        let patients = (0..fields.len()).filter(|at| fields.field(*at).role == Role::Patient);
+        let mut values = patients.flat_map(|at| fields.values_in(at)).map(|at| fields.field(at));
+        values.any(|field| field.role == Role::Trait && field.duty != Duty::Remove)
     }
 
     fn read_source(&mut self, source: &[u8], fields: &mut Fields) -> Option<()> {
@@ -97,6 +119,9 @@ impl<'a> FhirFields<'a> {
         let text = self.list(source, Side::Source, fields)?;
         self.assign_patients(text, fields);
         self.remove_dropped(text, fields);
+        if self.is_recoded {
+            self.remove_repeated_traits(fields);
+        }
         Some(())
     }
 
@@ -134,7 +159,7 @@ impl<'a> FhirFields<'a> {
 
     /// Removes the resources that a filter drops, or whose patients a roster leaves out.
     fn remove_dropped(&mut self, text: &str, fields: &mut Fields) {
-        if !self.may_drop() {
+        if self.rules.filters.is_empty() && self.rules.lookup().is_none() {
             return;
         }
         // Filters fail on a record of an unknown type, of which nothing may be released anyway.
@@ -154,8 +179,12 @@ impl<'a> FhirFields<'a> {
         }
     }
 
-    fn may_drop(&self) -> bool {
-        !self.rules.filters.is_empty() || self.rules.lookup().is_some()
+    fn remove_repeated_traits(&self, fields: &mut Fields) {
+        for at in 0..fields.len() {
+            if self.places.repeats_trait(fields.field(at).place) {
+                remove(fields, at..at + 1);
+            }
+        }
     }
 
     /// Keeps what the actions on the last source record read.
@@ -281,11 +310,11 @@ impl FieldReader for FhirFields<'_> {
         input
     }
 
-    fn must_withhold(&mut self, source: &[u8], _: &Record<'_>) -> Option<Withheld> {
-        if !self.may_drop() {
-            return None;
-        }
-        self.read_source(source, &mut Fields::default())?;
+    fn told(&mut self, source: &[u8]) -> Option<Vec<(Kind, String)>> {
+        simdutf8::basic::from_utf8(json_of(source)).ok().map(named)
+    }
+
+    fn must_withhold(&mut self, _: &[u8], _: &Record<'_>) -> Option<Withheld> {
         self.is_dropped.then_some(Withheld::Rule)
     }
 
@@ -293,7 +322,9 @@ impl FieldReader for FhirFields<'_> {
         let ty = self.notes.resources.type_name(0);
         match reason {
             Withheld::Rule => self.is_dropped,
-            Withheld::Omitted => ty.is_some_and(|ty| table(ty).is_list()),
+            Withheld::Omitted => {
+                self.rules.recodes_visits && ty.is_some_and(|ty| table(ty).is_list())
+            }
             Withheld::Unusable => ty.is_none() || self.notes.may_lose_meaning,
             _ => false,
         }

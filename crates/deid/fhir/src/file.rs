@@ -17,6 +17,7 @@ use medveil_errors::Coded;
 use memchr::memmem;
 
 use crate::extremes::{Dated, Extremes};
+use crate::facts::may_hold_patient;
 use crate::opening::Openings;
 use crate::prefetch::PREFETCHED;
 use crate::records::{WITHHELD_NOTICE, json_of};
@@ -224,7 +225,7 @@ pub fn dry_run(
         job.width(),
         || job.check().map_err(|_| FhirFileError::Interrupted).and_then(|()| source.next_block()),
         |block: Block| {
-            let has_patients = recode::may_hold_patient(&block.bytes);
+            let has_patients = may_hold_patient(&block.bytes);
             let is_sifted = executor.wants_only_extremes && lines && !has_patients;
             if has_patients || executor.sink.is_some() && !is_sifted {
                 let mut worker = Worker::new(executor, reads_hidden, keys, None);

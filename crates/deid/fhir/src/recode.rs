@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 
 use medveil_deid_core::detect::answers;
 use medveil_deid_core::kind::Kind;
-use memchr::memmem::{self, Finder};
+use memchr::memmem::Finder;
 use serde_json::{Map, Value, json};
 
 use crate::facts::{ATTRIBUTES, tells_attribute};
@@ -16,11 +16,6 @@ use crate::{criteria, people, scan};
 /// Takes a patient's raw identifier, and changes the values of the format's attributes in place. An
 /// empty value is removed.
 pub type Recoder = Arc<dyn Fn(&str, &mut [String]) + Send + Sync>;
-
-/// Whether JSON may hold a Patient. An escape could spell the type in another way.
-pub(super) fn may_hold_patient(json: &[u8]) -> bool {
-    memmem::find(json, b"\"Patient\"").is_some() || memmem::find(json, b"\\u00").is_some()
-}
 
 /// Recodes `cleaned`, which the rules made of `raw`; `None` if nothing changes.
 pub(super) fn record(raw: &[u8], cleaned: &[u8], recoder: &Recoder) -> Option<Vec<u8>> {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use medveil_deid_core::action::{
     Cell, Change, Effect, Method, ParameterError, Reads, Secret, Site, Takes, Transform,
 };
+use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::loss::Loss;
@@ -35,6 +36,8 @@ pub struct FhirRules {
     pub(crate) patients: Option<Arc<PatientIndex>>,
     /// Whether comments and conclusions are outside the grant of a release.
     pub(crate) withholds_comments: bool,
+    /// Whether local recoding may omit diagnoses and procedures.
+    pub(crate) recodes_visits: bool,
     /// The first `lookup` rule.
     lookup: Option<usize>,
     /// For actions that do not read their record.
@@ -128,6 +131,8 @@ impl FhirRules {
             references: Arc::default(),
             patients: study.patients().filter(|index| index.concerns_resources()).cloned(),
             withholds_comments: study.extract().is_some_and(|given| given.withholds_comments()),
+            recodes_visits: plan.recodes_locally()
+                && Knowledge::assumed_by(plan) == Knowledge::OneVisit,
             blank_noise: study.noise(""),
         })
     }

@@ -233,7 +233,13 @@ impl Alignment<'_, '_> {
         let (mut best, mut has_value, mut is_raw) = (None, false, false);
         for at in alike {
             let expected = self.expected(at);
-            let (raw, value) = (source.value(at), self.text(at, &expected).to_owned());
+            let raw = source.value(at);
+            // A label may be wider than a cleaned text, but is never that text before its cleaning.
+            let value = match source.field(at).duty {
+                Duty::Clean if matches!(expected, Expected::Nothing) && raw != label => raw,
+                _ => self.text(at, &expected),
+            };
+            let value = value.to_owned();
             has_value |= !value.is_empty();
             is_raw |= raw == label;
             if !value.is_empty() || source.field(at).place == field.place {

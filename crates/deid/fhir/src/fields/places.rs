@@ -38,6 +38,8 @@ pub(super) struct Path {
     pub(super) wrapping: Option<Wrapping>,
     role: Role,
     kind: Option<Kind>,
+    /// Whether it is, or lies in, an element that local recoding rewrites or removes.
+    tells_trait: bool,
     /// What it says of a visit.
     fact: Option<Fact>,
     /// The fact of the concept whose code it has.
@@ -96,6 +98,14 @@ impl Places {
 
     pub(super) fn name(&self, place: Place) -> &str {
         &self.get(place.0 / 2).name
+    }
+
+    /// Whether local recoding leaves nothing at a place, since it would repeat a patient's trait.
+    pub(super) fn repeats_trait(&self, place: Place) -> bool {
+        let path = self.get(place.0 / 2);
+        path.tells_trait
+            && path.role != Role::Trait
+            && &*path.name != "Patient.maritalStatus.coding.system"
     }
 
     /// A value at a path. One without quotes has a place of its own, so `"1"` is not `1`.
@@ -190,6 +200,7 @@ impl Path {
             wrapping: None,
             role: Role::None,
             kind: None,
+            tells_trait: false,
             fact: None,
             labelled: None,
             edge: None,
@@ -251,6 +262,9 @@ impl Path {
     /// Finds the part that the `element` of an `owner` plays in local recoding.
     fn take_role(&mut self, owner: &Path, element: &Element) {
         let model = Model::r4();
+        let owner_name = model.get(owner.ty).name;
+        self.tells_trait =
+            owner.tells_trait || tells_attribute(Some(owner_name), &element.property);
         self.fact = fact_of(owner.ty, element, owner.fact);
         self.labelled = match (model.instance_name(self.ty), element.name) {
             ("CodeableConcept" | "Coding", _) if self.fact.is_some() => self.fact,
@@ -267,6 +281,8 @@ impl Path {
         if let Some((_, kind)) = own_trait {
             self.role = Role::Trait;
             self.kind = Some(*kind);
+        } else if self.tells_trait {
+            self.role = Role::Detail;
         } else if let Some(fact) = fact {
             self.role = Role::Fact;
             self.kind = kind_of_label(fact);
@@ -289,7 +305,7 @@ impl Constant {
     }
 }
 
-/// Whether an element of a resource goes if the resource's traits or its code get labels.
+/// Whether an element of a resource goes if the resource's code gets a label.
 fn reveals(owner: TypeId, element: &Element) -> bool {
     let model = Model::r4();
     if model.category(owner) != Category::Resource {
@@ -302,7 +318,7 @@ fn reveals(owner: TypeId, element: &Element) -> bool {
         }
         fact => fact != Some(Fact::VisitType),
     };
-    tells_attribute(Some(resource), &element.property) || has_label && is_detail(element)
+    has_label && is_detail(element)
 }
 
 fn kind_of_label(fact: Fact) -> Option<Kind> {

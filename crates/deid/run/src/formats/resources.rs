@@ -122,13 +122,17 @@ impl FileFormat for FhirFiles {
         sources: &[&Source],
         job: &Job<'_>,
     ) -> Result<Option<Box<dyn FormatReading>>, DatasetError> {
-        let mut rules =
-            FhirRules::new(request.plan, request.study, request.plan.recodes_locally())?;
+        // A run without any trait to recode leaves its resources as the rules release them.
+        let (plan, study) = (request.plan, request.study);
+        let is_recoded = plan.recodes_locally()
+            && has_traits(sources, &FhirRules::new(plan, study, true)?, job)?;
+        let mut rules = FhirRules::new(plan, study, is_recoded)?;
         rules.follow(resolve(sources, &rules, job)?);
         Ok(Some(Box::new(ResourceReading {
             rules,
             sources: sources.iter().map(|source| source.path.clone()).collect(),
             is_part: request.is_partial(),
+            is_recoded,
         })))
     }
 
@@ -270,6 +274,7 @@ struct ResourceReading {
     rules: FhirRules,
     sources: BTreeSet<PathBuf>,
     is_part: bool,
+    is_recoded: bool,
 }
 
 impl FormatReading for ResourceReading {
@@ -290,7 +295,8 @@ impl FormatReading for ResourceReading {
     }
 
     fn fields<'a>(&'a self, source: &'a Source) -> Box<dyn FieldReader + 'a> {
-        Box::new(FhirFields::new(&self.rules, source.reads_hidden_text()).of_part(self.is_part))
+        let fields = FhirFields::new(&self.rules, source.reads_hidden_text());
+        Box::new(fields.of_part(self.is_part).recoded(self.is_recoded))
     }
 }
 
@@ -499,6 +505,19 @@ fn resolve(
             .map_err(|error| in_source(source, error))?;
     }
     Ok(references)
+}
+
+/// Whether the rules release a trait of any patient.
+fn has_traits(sources: &[&Source], rules: &FhirRules, job: &Job<'_>) -> Result<bool, DatasetError> {
+    let mut fields = FhirFields::new(rules, false);
+    for source in sources {
+        for record in medveil_fhir::read_records(content(source)?, is_ndjson(source), job) {
+            if fields.has_traits(&record.map_err(|error| in_source(source, error))?) {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 /// Tells apart the removed values that their actions could not read.

@@ -3,6 +3,7 @@
 
 mod bad_input;
 mod dicom;
+mod fhir;
 mod hl7;
 mod notes;
 mod tables;
