@@ -49,7 +49,7 @@ pub const FORMAT_V1: &str = "medveil-receipt-v1";
 /// same release of the same data, plan, key and seed.
 ///
 /// A change to any result, even a correction, needs a new name: raise its last number.
-pub const ENGINE: &str = "medveil 0.5.0-2";
+pub const ENGINE: &str = "medveil 0.5.0-3";
 
 /// The key for the commitment to the table of `--patients`, in the first file's part of `utility`.
 const ROSTER: &str = "patients_commitment";

@@ -5,6 +5,9 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::spans::CleanedText;
 
+/// The path of the decisions about shared date shifts. No file of a release can have it.
+pub const SHARED_SHIFTS: &str = "/shifts";
+
 /// One decision about a record.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Decision {
@@ -36,6 +39,9 @@ pub enum Decision {
     /// The [fingerprint](crate::fields::Fields::fingerprint) of what was extracted from a document.
     /// A version that extracts something else can neither prove nor contradict its values.
     Extracted(u64),
+    /// Whose date shift a patient has kept from an earlier delivery. Such entries stand under the
+    /// path [`SHARED_SHIFTS`], and are numbered by the fingerprints of their patients.
+    ShiftOwner(String),
 }
 
 /// The reason why a record is not released.

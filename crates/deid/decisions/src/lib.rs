@@ -37,7 +37,7 @@ mod visitor;
 pub use self::comparison::Comparison;
 pub use self::decision::{
     Band, Decision, Emptied, FileDecisions, RecordDecisions, Rectangle, RunDecisions,
-    VariableBands, Withheld,
+    SHARED_SHIFTS, VariableBands, Withheld,
 };
 pub use self::entry::FILE_NAME;
 pub use self::opening::{Disclosed, Opening};

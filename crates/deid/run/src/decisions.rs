@@ -4,12 +4,16 @@ use std::io;
 use std::path::Path;
 
 use medveil_decisions::{
-    Band, FILE_NAME, FileDecisions, Recorded, Recorder, RunDecisions, VariableBands,
+    Band, Decision, Decisions, FILE_NAME, FileDecisions, RecordDecisions, Recorded, Recorder,
+    RunDecisions, SHARED_SHIFTS, VariableBands,
 };
+use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::refusers::patient_key;
 use medveil_deid_core::study::Study;
+use medveil_errors::Coded as _;
 use medveil_scratch::SpillStore;
+use medveil_table::register::Register;
 use medveil_table::{LocalRecoding, TableOutcome, TraitOutcome};
 
 use crate::error::DatasetError;
@@ -28,6 +32,9 @@ pub(super) fn recorder(
     let store = SpillStore::new(job.cache_memory() / 32, Place(folder).scratch_folder())
         .map_err(|error| unwritable(folder, error))?;
     let recorder = Recorder::new(study, store);
+    if succession.earlier_deliveries() > 0 {
+        add_shared_shifts(&recorder, study);
+    }
     if !plan.recodes_locally() {
         return Ok(recorder);
     }
@@ -37,6 +44,38 @@ pub(super) fn recorder(
     Ok(recorder.recoding(move |patient| {
         !corrected.is_empty() && corrected.binary_search(&patient_key(patient)).is_ok()
     }))
+}
+
+/// A delivered patient keeps their shift when their group changes, so in a later delivery the
+/// source alone does not tell whose shift each patient has.
+fn add_shared_shifts(recorder: &Recorder, study: &Study) {
+    let owners = study.extract().and_then(|extract| extract.index().shift_owners());
+    for (patient, owner) in owners.into_iter().flat_map(|owners| owners.iter()) {
+        let decisions = vec![Decision::ShiftOwner(owner.to_owned())];
+        recorder.add(SHARED_SHIFTS, &[RecordDecisions { record: patient, decisions }]);
+    }
+    recorder.end_file(SHARED_SHIFTS, &FileDecisions::default());
+}
+
+/// The study for a check, in which groups have the shifts that the run has recorded.
+pub(super) fn with_shared_shifts(
+    study: &Study,
+    decisions: Option<&Decisions>,
+) -> Result<Study, DatasetError> {
+    let Some(decisions) = decisions else { return Ok(study.clone()) };
+    let entries = decisions
+        .records(SHARED_SHIFTS)
+        .and_then(|mut cursor| cursor.take_through(u64::MAX))
+        .map_err(|error| DatasetError::Unusable {
+            file: FILE_NAME.to_owned(),
+            reason: error.to_message(),
+        })?;
+    let owners = entries.into_iter().filter_map(|mut entry| match entry.decisions.pop() {
+        Some(Decision::ShiftOwner(owner)) => Some((entry.record, owner)),
+        _ => None,
+    });
+    let register = Register { shifts: owners.collect(), ..Register::default() };
+    Ok(study.clone().with_register(Some(Sealed::new(study, &register))))
 }
 
 pub(super) fn of_table(outcome: &TableOutcome) -> FileDecisions {

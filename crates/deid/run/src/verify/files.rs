@@ -112,7 +112,7 @@ fn output_differences(
         Ok(source) => described(source, file),
         Err(error) => return Ok(unreadable(&error.to_message())),
     };
-    Ok(match side_of(&source, &file.format, leaves, receipt.suite, job)? {
+    Ok(match side_of(&source, Written::Release(&file.format), leaves, receipt.suite, job)? {
         Ok(side) => compare(&side, message!("verify.changed", "the file", "文件"), source.size),
         Err(error) => unreadable(&error),
     })
@@ -139,12 +139,12 @@ pub(crate) fn described(source: Source, file: &FileReceipt) -> Source {
 /// describes a fault of the file.
 pub(super) fn side_of(
     source: &Source,
-    described: &str,
+    written: Written<'_>,
     leaves: &Prf,
     suite: Suite,
     job: &Job<'_>,
 ) -> Result<Result<Side, Message>, DatasetError> {
-    let side = source.format.hash(source, Written::Release(described), leaves, suite, job);
+    let side = source.format.hash(source, written, leaves, suite, job);
     let name = source.format.table().map_or("", TableFormat::name);
     let other = || {
         phrase!("it is {name}, but the receipt has another format", "文件格式为 {name}，与回执不符")

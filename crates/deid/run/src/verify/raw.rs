@@ -13,6 +13,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::Study;
 use medveil_errors::{Coded, Message, message, phrase};
+use medveil_table::Written;
 
 use super::files::{side_differences, side_of};
 use super::recount::miscounted;
@@ -78,6 +79,8 @@ pub(super) fn check(
     let checked =
         CheckedRelease { folder, decisions, scope: Scope::Whole, knows_withdrawals, files };
     let scratch = PrivateFolder::new().map_err(DatasetError::TemporaryFolder)?;
+    let study = crate::decisions::with_shared_shifts(&study, decisions)?;
+    let request = &Request { study: &study, ..*request };
     let proof = pipeline::read(request, &mut sources, scratch.path(), job, |request, sources| {
         check_sources(request, sources, checked, scratch.path(), job)
     })?;
@@ -155,7 +158,7 @@ fn input_differences(
     let leaves = study.prf(&["input-leaves", &file.path]);
     let side = match source.binds_as_registered {
         true if let Some(side) = registered::side(source, study, job)? => Ok(side),
-        _ => side_of(source, &file.format, &leaves, receipt.suite, job)?,
+        _ => side_of(source, Written::Source(&file.format), &leaves, receipt.suite, job)?,
     };
     let mut side = match side {
         Ok(side) => side,

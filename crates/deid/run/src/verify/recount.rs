@@ -5,6 +5,8 @@ use medveil_deid_core::job::Counts;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::rounding::RoundingSteps;
 
+use crate::formats::Format;
+
 /// The first rule or column of a file whose stated counts are false. `is_published` says whether
 /// they were rounded, as those of a receipt are.
 pub(super) fn miscounted<'a>(
@@ -28,6 +30,9 @@ pub(super) fn miscounted<'a>(
     // The files do not show why a value is gone, so removed and unreadable ones count together.
     // Rounding moves each of the two by less than a step.
     let steps = RoundingSteps::of(file.input.records);
+    // A typed cell does not show whether its label was written as `7` or as `7.0`.
+    let is_text =
+        Format::described(&file.format) != Some(Format::Parquet) && !file.path.ends_with(".xlsx");
     let differs = |stated: Counts, found: Counts| {
         let all = found.kept + found.changed + found.removed + found.empty;
         let slack = match is_published {
@@ -35,8 +40,8 @@ pub(super) fn miscounted<'a>(
             false => 0,
         };
         let pairs = [
-            (stated.kept, found.kept),
-            (stated.changed, found.changed),
+            if is_text { (stated.kept, found.kept) } else { (0, 0) },
+            (stated.kept + stated.changed, found.kept + found.changed),
             (stated.removed + stated.invalid, found.removed),
         ];
         pairs.iter().any(|(stated, found)| stated.abs_diff(*found) > slack)

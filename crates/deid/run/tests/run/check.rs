@@ -274,7 +274,9 @@ fn sample_values_reach_only_the_questions() {
     let value = question.samples[0].split(' ').next().unwrap();
     let mut texts = vec![released.report.to_json_text(), released.report.to_html(Language::En)];
     let files = fs::read_dir(extract.path("out")).unwrap();
-    texts.extend(files.map(|file| fs::read_to_string(file.unwrap().path()).unwrap()));
+    texts.extend(files.map(|file| {
+        String::from_utf8_lossy(&fs::read(file.unwrap().path()).unwrap()).into_owned()
+    }));
     assert!(texts.iter().all(|text| !text.contains(value)));
     let report = fs::read_to_string(extract.path("out/report.html")).unwrap();
     assert!(report.contains("open; the steward answers"));

@@ -105,7 +105,7 @@ impl Hospital {
         let receipt = self.path(name).join("receipt.json");
         let found = verify(&receipt, Some(&raw), &runs::job(&AtomicBool::new(false))).unwrap();
         assert!(found.holds(), "{found:?}");
-        assert!(found.checks.iter().any(|check| check.what.contains("the recoding is")));
+        assert!(found.values().is_some_and(|values| values.proved > 0));
     }
 }
 

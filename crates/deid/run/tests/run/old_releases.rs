@@ -60,10 +60,10 @@ fn an_old_receipt_reads_and_holds_for_its_release() {
 }
 
 #[test]
-fn with_key_and_raw_data_all_that_depends_on_no_rule_is_checked() {
+fn with_key_and_raw_data_every_value_of_an_old_release_is_proved() {
     let found = checked(&old(), Some(KEY));
-    assert_eq!((faults(&found), found.verdict()), (vec![], None));
-    assert_eq!(found.repeated_by(), Some("medveil 0.1.0"));
+    assert_eq!((faults(&found), found.verdict()), (vec![], Some(true)));
+    assert!(found.values().is_some_and(|values| values.proved > 0));
     let raw = found
         .checks
         .iter()

@@ -53,6 +53,8 @@ impl Hospital {
         let mut all = BTreeMap::new();
         read_records(&self.path(release), "", &mut all);
         all.retain(|name, _| !name.starts_with("/re") && !name.ends_with(".md"));
+        // The decisions say who has withdrawn, and only the key holder can read them.
+        all.remove(&format!("/{}", medveil_decisions::FILE_NAME));
         all
     }
 

@@ -159,4 +159,15 @@ impl ShiftOwners {
     pub fn settle(&mut self, patient: &str, owner: &str) {
         self.0.entry(hash(patient)).or_insert_with(|| owner.to_owned());
     }
+
+    /// The fingerprints of the patients in ascending order, each with its owner.
+    pub fn iter(&self) -> impl Iterator<Item = (u64, &str)> {
+        self.0.iter().map(|(patient, owner)| (*patient, owner.as_str()))
+    }
+}
+
+impl FromIterator<(u64, String)> for ShiftOwners {
+    fn from_iter<T: IntoIterator<Item = (u64, String)>>(entries: T) -> Self {
+        ShiftOwners(entries.into_iter().collect())
+    }
 }

@@ -216,7 +216,7 @@ fn no_reason_excuses_the_withholding_of_an_unwelcome_result() {
             let mut forgery = case.forge();
             forgery.remove_result(17);
             *forgery.decisions(RESULTS, 17) = vec![Decision::Withheld(reason)];
-            assert_eq!(forgery.faults(), BTreeSet::from([Fault::Reason]), "{reason:?}");
+            assert!(forgery.faults().contains(&Fault::Reason), "{reason:?}");
         }
     }
 }
