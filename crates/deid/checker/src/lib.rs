@@ -104,6 +104,12 @@ impl<'a> Checker<'a> {
         self.lock().proof.contradict(file, record, None, fault);
     }
 
+    /// Counts a file of the source that a release without decisions lacks. Its version may not have
+    /// known the format.
+    pub fn leave_unproved(&self) {
+        self.lock().proof.unproved += 1;
+    }
+
     /// Judges what concerns all files together.
     pub fn finish(self) -> Proof {
         let Findings { mut proof, census, classes } =

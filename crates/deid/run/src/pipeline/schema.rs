@@ -160,7 +160,13 @@ pub(super) fn decide(
     } else {
         let inferred = tables.decide(inference, declared, request.plan.head.subject.as_deref())?;
         let recalled = given.map(|given| given.recalled().clone()).unwrap_or_default();
-        check::inspect(request, sources, (declared, &inferred), samples, &recalled)
+        let (mut model, findings) =
+            check::inspect(request, sources, (declared, &inferred), samples, &recalled);
+        // The first receipts have no schema, and their keys had no spaces of their own.
+        if request.study.precedent().plain_keys {
+            model = study_record::PlainKeys::new(request.plan, &tables)?.restore(&model);
+        }
+        (model, findings)
     };
     model = variables::with_places(&model, sources);
     model = source_dictionary::confirm_standards(&model.with_proposed_roles(), samples, &findings);

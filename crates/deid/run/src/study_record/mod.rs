@@ -62,6 +62,7 @@ use self::file::{RecordFile, RecordState};
 use self::history::StoredDelivery;
 pub use self::history::{Delivery, StudyHistory};
 use self::loading::stored_record;
+pub(crate) use self::plain_keys::PlainKeys;
 use self::record::StoredRecord;
 pub(crate) use self::register::for_check;
 use self::register::{StartingState, is_authentic};

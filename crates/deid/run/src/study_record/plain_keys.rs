@@ -18,13 +18,13 @@ use crate::error::DatasetError;
 use crate::schema::InputTables;
 
 /// The detector's proposals for the columns of each file.
-pub(super) struct PlainKeys<'a> {
+pub(crate) struct PlainKeys<'a> {
     plan: &'a Plan,
     findings: BTreeMap<String, Vec<ColumnFinding>>,
 }
 
 impl<'a> PlainKeys<'a> {
-    pub(super) fn new(plan: &'a Plan, tables: &InputTables<'_>) -> Result<Self, DatasetError> {
+    pub(crate) fn new(plan: &'a Plan, tables: &InputTables<'_>) -> Result<Self, DatasetError> {
         let mut findings = BTreeMap::new();
         tables.profile(&mut |file, profile| {
             let columns = profile.unread_columns().map(|(_, finding)| finding.clone());
@@ -47,7 +47,7 @@ impl<'a> PlainKeys<'a> {
     }
 
     /// The schema in which every column that had pseudonyms gets the same ones again.
-    pub(super) fn restore(&self, schema: &Schema) -> Schema {
+    pub(crate) fn restore(&self, schema: &Schema) -> Schema {
         let mut tables = schema.tables().to_vec();
         let mut keys = BTreeSet::new();
         for table in &mut tables {

@@ -79,6 +79,10 @@ pub(crate) fn check_sources(
     let mut readings = records::Readings::default();
     for source in sources {
         let listed = files.binary_search_by(|file| file.path.cmp(&source.name)).ok();
+        if listed.is_none() && !files.is_empty() && decisions.is_none() {
+            checker.leave_unproved();
+            continue;
+        }
         let file = FileCheck {
             checker: &checker,
             request,
