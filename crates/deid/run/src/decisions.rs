@@ -95,7 +95,7 @@ pub(super) fn finish(
     let run = RunDecisions {
         bands: traits.iter().map(|outcome| bands(outcome, sources)).collect(),
         earlier_deliveries: succession.earlier_deliveries(),
-        absent_patients: succession.labelling().map_or(0, |all| all.labels.absent_patients()),
+        absent_patients: succession.absent_patients(),
         ..RunDecisions::default()
     };
     recorder.finish(run).map_err(|error| unwritable(folder, error))

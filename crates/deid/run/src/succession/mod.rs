@@ -204,6 +204,12 @@ impl Succession {
         self.labelling.take().is_some()
     }
 
+    /// The patients of earlier deliveries whom this one lacks. They still count in their classes.
+    pub(crate) fn absent_patients(&self) -> u64 {
+        let Some(labelling) = &self.labelling else { return 0 };
+        labelling.labels.absent_patients() + self.before.labels.forgotten_patients()
+    }
+
     pub(crate) fn labelling(&self) -> Option<&Labelling> {
         self.labelling.as_ref()
     }

@@ -97,6 +97,12 @@ impl FrozenLabels {
         self.members.iter().filter(|member| !member.is_present).count() as u64
     }
 
+    /// The fewest patients whom the groups have had beyond those that are known. Labels that were
+    /// imported from a later delivery lack everybody who had left before it.
+    pub fn forgotten_patients(&self) -> u64 {
+        self.groups().into_values().map(|(_, all)| self.class_size.saturating_sub(all)).sum()
+    }
+
     /// The intake of the next newcomers.
     pub(crate) fn next_intake(&self) -> u32 {
         self.classes.iter().map(|class| class.intake + 1).max().unwrap_or(0)
