@@ -8,7 +8,7 @@ import warnings
 from collections.abc import Iterable
 from typing import Any
 
-from ._data import Data, names, path_or_none, paths, reading, run
+from ._data import Data, names, path_or_none, reading, run
 from ._data import Path as AnyPath
 from ._native import DataError
 from ._plan import Plan
