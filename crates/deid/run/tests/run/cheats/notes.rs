@@ -206,7 +206,10 @@ fn an_added_note_is_found() {
         let (receipt, cancelled) = (forgery.path("receipt.json"), AtomicBool::new(false));
         let checks = verify(&receipt, None, &runs::job(&cancelled)).unwrap().checks;
         let failed = checks.iter().filter_map(|check| check.difference.as_ref());
-        assert_eq!(Vec::from_iter(failed.map(Coded::code)), ["verify.extra_file"]);
+        assert_eq!(
+            Vec::from_iter(failed.map(|difference| difference.code())),
+            ["verify.extra_file"]
+        );
     }
     let row = column_with(WORDS);
     let forgery = row.case.forge();
