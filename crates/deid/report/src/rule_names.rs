@@ -106,6 +106,7 @@ const GLOSSARY: &[(&str, &str, &str)] = &[
     ("Device deviceName lotNumber", "Devices and lots", "设备及批号"),
     ("Reference.display", "Captions of links", "引用的显示名称"),
     ("CodeableConcept.text Coding.display", "Wording of codes", "编码的文字说明"),
+    ("Coding.system", "Code systems", "编码体系"),
     ("Narrative xhtml", "Narratives", "叙述文本"),
     ("Annotation.text DiagnosticReport.conclusion", "Notes and conclusions", "备注及结论"),
     ("Attachment attachment presentedForm Binary base64Binary", "Attachments", "附件"),

@@ -58,6 +58,10 @@ pub fn treated_in<'a>(
                 None => continue,
             };
             for (name, is_whole) in names {
+                // A variable has the same values under a plainer name.
+                if table.is_none() && is_removed_variable(variables, &name) {
+                    continue;
+                }
                 *groups_of.entry(name.clone()).or_default().entry(group).or_default() |= is_whole;
                 treated.push((table, group, name));
             }
@@ -67,6 +71,12 @@ pub fn treated_in<'a>(
         groups_of.entry(name.clone()).or_default().insert(group, true);
         treated.push((None, group, name));
     }
+
+    // A short list must have the variables that a study has lost, before what every run removes.
+    let lost = variables.iter().filter_map(outside_tables);
+    let lost = Vec::from_iter(lost.filter(|(group, _)| *group == Treatment::Removed));
+    treated.sort_by_key(|(_, _, name)| !lost.iter().any(|(_, own)| own == name));
+
     let mut groups: BTreeMap<Treatment, Vec<Words>> = BTreeMap::new();
     let mut seen = BTreeSet::new();
     for (table, group, name) in treated {
@@ -90,6 +100,11 @@ pub fn treated_in<'a>(
         }
     }
     groups.into_iter().map(|(group, names)| (group.title(), names)).collect()
+}
+
+fn is_removed_variable(variables: &[Variable], name: &Name) -> bool {
+    let named = variables.iter().filter(|variable| variable.name == name.en);
+    named.filter_map(outside_tables).any(|(group, _)| group == Treatment::Removed)
 }
 
 /// The group of a variable of another format, unless only its rule can tell.
