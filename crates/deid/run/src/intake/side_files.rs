@@ -34,6 +34,7 @@ pub(crate) fn is_housekeeping(path: &Path, name: &str) -> bool {
         INCOMPLETE_FOLDER => false,
         ".DS_Store" | "Thumbs.db" | "desktop.ini" | "_SUCCESS" => true,
         "receipt.json" | "schema.toml" | "delivery.toml" => true,
+        medveil_decisions::FILE_NAME => true,
         "common-model.toml" | "coverage.toml" => true,
         "report.html" | "report.json" | crate::dictionary::BANDS => {
             stored_path(&path.with_file_name("receipt.json")).exists()

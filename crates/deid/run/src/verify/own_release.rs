@@ -19,7 +19,8 @@ use crate::place::Place;
 use crate::request::Request;
 use crate::source::Source;
 
-/// The variable of the environment that asks for the check.
+/// The variable of the environment that asks for the check: with `1` in every build, or with
+/// the name of one profile.
 const SWITCH: &str = "MEDVEIL_CHECK_RELEASES";
 
 /// `files` have the exact counts, and `root` is that of the decisions in `folder`.
@@ -34,7 +35,9 @@ pub(crate) fn check_if_asked(
 ) -> Result<(), DatasetError> {
     // A cluster writes its files only after the run, so Spark's tests verify them afterwards.
     let is_on_cluster = sources.iter().any(|source| source.spread().is_some());
-    if std::env::var_os(SWITCH).is_none_or(|value| value != "1") || is_on_cluster {
+    if std::env::var_os(SWITCH).is_none_or(|value| value != "1" && value != env!("PROFILE"))
+        || is_on_cluster
+    {
         return Ok(());
     }
     let file = File::open(folder.join(FILE_NAME))
