@@ -1,5 +1,6 @@
 //! Local recoding: replaces a patient's attributes in a PID segment that the rules have cleaned.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use medveil_deid_core::detect::answers;
@@ -33,7 +34,7 @@ pub(crate) fn patient(
     id: &str,
     recoder: &Recoder,
 ) -> Vec<u8> {
-    let Message { separators, letters, .. } = *message;
+    let separators = message.separators;
     let cleaned = message.with_bytes(segment);
     let ranges: Vec<_> = pieces(&cleaned, 0..segment.len(), separators.field).collect();
     let first = |field: usize| {
@@ -53,7 +54,8 @@ pub(crate) fn patient(
             // An unchanged code keeps its text and coding system.
             written.extend_from_slice(&segment[first(field)]);
         } else if kind != Kind::BirthDate || is_date(label) {
-            escape::write(label, &separators, letters, &mut written);
+            let own = pieces(&cleaned, first(field), separators.component).nth(component - 1);
+            write_label(&cleaned, own.unwrap_or_default(), label, &mut written);
         }
         if field == ADDRESS {
             set(&mut address, component - 1, written);
@@ -63,6 +65,23 @@ pub(crate) fn patient(
     }
     set(&mut fields, ADDRESS, join(address, separators.component));
     join(fields, separators.field)
+}
+
+/// Writes a label in the place of a component. One that equals a component with several values
+/// leaves them apart, since escaping their separators would make them a new value.
+pub(crate) fn write_label(
+    message: &Message<'_>,
+    own: Range<usize>,
+    label: &str,
+    out: &mut Vec<u8>,
+) {
+    let marks = [message.separators.subcomponent, message.separators.repetition];
+    let has_several = message.shape[own.clone()].iter().any(|byte| marks.contains(byte));
+    if has_several && read(message, own.clone()).as_deref() == Some(label) {
+        out.extend_from_slice(&message.bytes[own]);
+    } else {
+        escape::write(label, &message.separators, message.letters, out);
+    }
 }
 
 /// Whether an OBX segment has a demographic as its result.

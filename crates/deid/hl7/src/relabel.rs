@@ -6,12 +6,11 @@ use std::ops::Range;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::relabel::{Fact, Label, Labeller, VisitLabels};
 
-use crate::escape;
 use crate::flat::Segment;
 use crate::message::{Line, Message, find_lines, is_header, is_of_batch};
 use crate::model::{Field, Meaning, Model, Name};
 use crate::people::{pieces, read};
-use crate::recode::join;
+use crate::recode::{join, write_label};
 use crate::required::{
     DESCRIPTION, MASKED, UNKNOWN_CLASS, detail_placeholder, neutral_trigger, placeholder,
     renumbered,
@@ -179,16 +178,15 @@ impl Rewriter<'_> {
 
     /// A new label takes the place of the code, and only the coding system stays beside it.
     fn coded(&self, range: &Range<usize>, label: &Label) -> Vec<u8> {
-        let Message { separators, letters, .. } = self.message;
         let mut new = match label {
             Label::Same => return self.copy(range),
             Label::New(text) => Some(text),
             Label::Hidden | Label::Omitted => return Vec::new(),
         };
-        self.map(range, separators.component, |at, part| {
+        self.map(range, self.message.separators.component, |at, part| {
             let mut out = Vec::new();
             match new.take() {
-                Some(text) => _ = escape::write(text, separators, *letters, &mut out),
+                Some(text) => write_label(self.message, part.clone(), text, &mut out),
                 None if at == 2 => out = self.copy(part),
                 None => {}
             }
