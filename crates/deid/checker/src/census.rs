@@ -6,7 +6,8 @@
 
 use foldhash::{HashMap, HashSet};
 use medveil_deid_core::assess::{person, required_class};
-use medveil_deid_core::cell::identity;
+use medveil_deid_core::cell::{identity, is_missing};
+use medveil_deid_core::kind::Kind;
 use medveil_treatment::labels::ONE_MAY_WAIT_IN;
 
 use crate::proof::{Fault, Proof};
@@ -31,14 +32,21 @@ pub(crate) enum Fact {
     Oldest(Key),
     /// An action has changed a number of a visit into another. The fingerprint covers all three.
     Changed(u64),
+    /// The records of the patient disagree on a trait of this kind.
+    Disagrees(Key, Option<Kind>),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Claim {
     Waits(Key),
-    Follows { patient: Option<Key>, visit: Option<Key> },
+    Follows {
+        patient: Option<Key>,
+        visit: Option<Key>,
+    },
     Oldest(Key),
     Copies(u64),
+    /// The label is that of a lower value in another record of the patient.
+    Disagrees(Key, Option<Kind>),
 }
 
 #[derive(Default)]
@@ -48,6 +56,8 @@ pub(crate) struct Census {
     claims: HashMap<Claim, (String, u64)>,
     /// For each patient, the number of records with noise.
     noisy: HashMap<Key, u32>,
+    /// For each patient, the fingerprint of the first value of each trait that is a quantity.
+    traits: HashMap<(Key, Option<Kind>), u64>,
 }
 
 impl Census {
@@ -57,6 +67,19 @@ impl Census {
 
     pub(crate) fn claim(&mut self, claim: Claim, file: &str, record: u64) {
         self.claims.entry(claim).or_insert_with(|| (file.to_owned(), record));
+    }
+
+    /// Notes the value that its rule gives a patient's trait.
+    pub(crate) fn note_trait(&mut self, patient: Key, kind: Option<Kind>, value: &str) {
+        if !is_missing(value) {
+            self.add_trait((patient, kind), person(value));
+        }
+    }
+
+    fn add_trait(&mut self, (patient, kind): (Key, Option<Kind>), value: u64) {
+        if *self.traits.entry((patient, kind)).or_insert(value) != value {
+            self.note(Fact::Disagrees(patient, kind));
+        }
     }
 
     pub(crate) fn count_noise(&mut self, patient: Key) {
@@ -79,6 +102,9 @@ impl Census {
         for (claim, site) in other.claims {
             let first = self.claims.entry(claim).or_insert_with(|| site.clone());
             *first = site.min(std::mem::take(first));
+        }
+        for (owner, value) in other.traits {
+            self.add_trait(owner, value);
         }
         for (patient, records) in other.noisy {
             *self.noisy.entry(patient).or_default() += records;
@@ -118,6 +144,9 @@ impl Census {
                 Fault::Reason,
             ),
             Claim::Oldest(patient) => (has(Some(Fact::Oldest(patient))), Fault::Label),
+            Claim::Disagrees(patient, kind) => {
+                (has(Some(Fact::Disagrees(patient, kind))), Fault::Label)
+            }
             Claim::Copies(number) => (has(Some(Fact::Changed(number))), Fault::Value),
         };
         (!holds).then_some(fault)

@@ -105,6 +105,10 @@ impl<'a> RowLabels<'a> {
         self.columns[at].as_ref().is_some_and(|column| column.part == Part::Attribute)
     }
 
+    pub(crate) fn is_demographic(&self, at: usize) -> bool {
+        self.columns[at].as_ref().is_some_and(|column| column.variable.is_demographic)
+    }
+
     /// Judges a label by its own value. Equal cells of a column get equal results.
     pub(crate) fn judge_alone(&self, at: usize, cell: Labelled<'_>) -> Option<Standing> {
         let RecodedColumn { variable, part, .. } = self.columns[at].as_ref()?;

@@ -180,6 +180,20 @@ impl<'a> Variable<'a> {
     }
 }
 
+/// Whether a patient whose records disagree on a trait of this kind gets the lowest value's label.
+pub(crate) fn takes_lowest(kind: Option<Kind>) -> bool {
+    matches!(kind, Some(Kind::BirthDate | Kind::Education))
+}
+
+/// Whether a label may be that of a lower value than its own.
+pub(crate) fn may_be_lower(Labelled { value, label, .. }: Labelled<'_>) -> bool {
+    let dates = [Order::Undeclared, Order::DayFirst, Order::MonthFirst]
+        .into_iter()
+        .find_map(|order| days(label, order).zip(days(value, order)));
+    let bounds = dates.or_else(|| numbers(label).zip(numbers(value)));
+    bounds.is_some_and(|(label, value)| label[0] < value[1])
+}
+
 /// How far a date moves with recoded stays depends on all of them. One record shows only whether it
 /// has moved too far, or was not shifted at all.
 pub(crate) fn has_moved(order: Order, Labelled { raw, value, label }: Labelled<'_>) -> bool {

@@ -6,7 +6,7 @@
 
 use foldhash::HashMap;
 use medveil_decisions::Decision;
-use medveil_decisions::fields::{Duty, FieldPair, FieldReader, Role};
+use medveil_decisions::fields::{Duty, Field, FieldPair, FieldReader, Role};
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::kind::Kind;
@@ -15,7 +15,7 @@ use medveil_treatment::labels::family_of_kind;
 
 use super::expected::{Expected, Report};
 use crate::Terms;
-use crate::labels::{Labelled, Variable, has_moved};
+use crate::labels::{Labelled, Variable, has_moved, may_be_lower, takes_lowest};
 use crate::proof::{Fault, Standing};
 
 /// The alignment of one pair of records.
@@ -36,6 +36,8 @@ pub(super) struct Step {
     pub(super) source: Option<usize>,
     pub(super) judgement: Result<Standing, Fault>,
     pub(super) is_noised: bool,
+    /// For a label that needs a lower value in another record: the source field that it replaces.
+    pub(super) lower_than: Option<usize>,
 }
 
 /// What is kept from record to record, to save allocations.
@@ -49,6 +51,8 @@ pub(super) struct Memory<'t> {
     pub(super) expected: Vec<Option<Expected>>,
     pub(super) derived: String,
     pub(super) scratch: String,
+    /// The traits on which a patient's records may disagree, with their values after the rules.
+    pub(super) traits: Vec<(usize, String)>,
     /// The source fields that are direct identifiers.
     pub(super) identifiers: Option<Vec<usize>>,
     /// Whether the reader has told the record its identifiers, once it was asked.
@@ -83,6 +87,7 @@ impl Alignment<'_, '_> {
         let (memory, source) = (&mut *self.memory, &self.fields.source);
         memory.steps.clear();
         memory.derived.clear();
+        memory.traits.clear();
         memory.identifiers = None;
         memory.is_told = None;
         memory.report = None;
@@ -99,6 +104,14 @@ impl Alignment<'_, '_> {
         if self.fields.released.is_empty() || source.is_empty() {
             return self.fields.released.is_empty() || self.add_all(0, Fault::AddedValue);
         }
+        if is_final && self.terms.plan.recodes_locally() {
+            for at in source.values().filter(|at| is_quantity_of_patient(source.field(*at))) {
+                let expected = self.expected(at);
+                let value = self.text(at, &expected).to_owned();
+                self.memory.traits.push((at, value));
+            }
+        }
+
         // No field may escape the check by standing beside the root.
         let outside = self.fields.released.extent(0).end;
         if outside < self.fields.released.len() {
@@ -204,11 +217,16 @@ impl Alignment<'_, '_> {
         let before = self.memory.steps.len();
         let fields = self.fields;
         for at in fields.released.values_in(released) {
-            let Some(standing) = self.judge_label(within.entry, at) else {
+            if let Some(standing) = self.judge_label(within.entry, at) {
+                self.step(at, None, Ok(standing));
+            } else if let lower_than @ Some(_) = self.higher_trait(within.entry, at) {
+                let (judgement, is_noised) = (Ok(Standing::Stated), false);
+                let step = Step { released: at, source: None, judgement, is_noised, lower_than };
+                self.memory.steps.push(step);
+            } else {
                 self.undo(before);
                 return false;
-            };
-            self.step(at, None, Ok(standing));
+            }
         }
         self.memory.steps.len() > before
     }
@@ -253,6 +271,20 @@ impl Alignment<'_, '_> {
             && self.decisions.contains(&Decision::EarlierLabels);
         let is_stated = field.role == Role::Trait && !is_raw && (!has_value || is_earlier);
         best.or(is_stated.then_some(Standing::Stated))
+    }
+
+    /// The trait in the source's `entry` that a label of a lower value may have replaced.
+    fn higher_trait(&self, entry: usize, released: usize) -> Option<usize> {
+        let FieldPair { source, released: shown } = self.fields;
+        let (field, label) = (shown.field(released), shown.value(released));
+        let mut traits = self.memory.traits.iter().filter(|(at, _)| {
+            source.extent(entry).contains(at) && source.field(*at).kind == field.kind
+        });
+        let (at, _) = traits.find(|(at, value)| {
+            let raw = source.value(*at);
+            raw != label && may_be_lower(Labelled { raw, value, label })
+        })?;
+        (field.role == Role::Trait && !self.is_refused(*at)).then_some(*at)
     }
 
     fn judge_cell(&mut self, released: usize, cell: Labelled<'_>) -> Option<Standing> {
@@ -316,11 +348,15 @@ impl Alignment<'_, '_> {
         let is_noised = source
             .is_some_and(|at| matches!(self.memory.expected[at], Some(Expected::New(_, true))));
         source.into_iter().for_each(|at| self.memory.is_used[at] = true);
-        self.memory.steps.push(Step { released, source, judgement, is_noised });
+        self.memory.steps.push(Step { released, source, judgement, is_noised, lower_than: None });
     }
 
     fn undo(&mut self, steps: usize) {
         let Memory { steps: all, is_used, .. } = &mut *self.memory;
         all.drain(steps..).filter_map(|step| step.source).for_each(|at| is_used[at] = false);
     }
+}
+
+fn is_quantity_of_patient(field: &Field) -> bool {
+    field.role == Role::Trait && takes_lowest(field.kind)
 }

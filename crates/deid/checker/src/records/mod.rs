@@ -188,6 +188,7 @@ impl RecordCheck<'_> {
         is_bound: bool,
     ) {
         self.align(record, source, decisions, true);
+        self.note_traits();
         let RecordCheck { file, terms, reader, fields, comparison, memory, totals, number } = self;
         let Findings { proof, census, .. } = &mut totals.findings;
         let number = *number;
@@ -202,7 +203,7 @@ impl RecordCheck<'_> {
 
         // Each released value has its judgement.
         let (mut epsilon, mut last_patient) = (0_u64, None);
-        for Step { released, source, judgement, is_noised } in memory.steps() {
+        for Step { released, source, judgement, is_noised, .. } in memory.steps() {
             let (field, old) =
                 (fields.released.field(*released), source.map(|at| fields.source.field(at)));
             match judgement {
@@ -240,6 +241,22 @@ impl RecordCheck<'_> {
                 true => proof.proved += 1,
                 false => proof.judge(site(field), Err(Fault::Missing)),
             }
+        }
+    }
+
+    /// Tells the census the traits of the record, and the labels that rely on other records.
+    fn note_traits(&mut self) {
+        let (source, census) = (&self.fields.source, &mut self.totals.findings.census);
+        for (at, value) in &self.memory.traits {
+            if let Some(patient) = source.patient_of(*at).and_then(key) {
+                census.note_trait(patient, source.field(*at).kind, value);
+            }
+        }
+        for at in self.memory.steps().iter().filter_map(|step| step.lower_than) {
+            // Without a patient there is no other record, and the claim fails.
+            let patient = source.patient_of(at).and_then(key).unwrap_or_default();
+            let claim = Claim::Disagrees(patient, source.field(at).kind);
+            census.claim(claim, self.file.path, self.number);
         }
     }
 

@@ -18,7 +18,8 @@ use super::derive::UNKNOWN_TEXT;
 use super::expected::{ColumnLayout, RowHead, take_text};
 use super::typed::is_same_value;
 use super::{Table, Totals};
-use crate::labels::Labelled;
+use crate::census::Claim;
+use crate::labels::{Labelled, may_be_lower, takes_lowest};
 use crate::proof::{Fault, Recount, Standing};
 use crate::text::is_tagged_form;
 
@@ -215,6 +216,10 @@ impl<'a> TableComparison<'a> {
             let is_same = written[at] == shown
                 || self.table.file.is_typed && is_same_value(written[at], shown);
 
+            if let Some(patient) = head.patient.filter(|_| self.table.takes_lowest(at)) {
+                let kind = self.table.file.treatment.columns[at].finding.kind;
+                self.totals.findings.census.note_trait(patient, kind, cells[at].value);
+            }
             if shows_labels {
                 let released = if is_same { written[at] } else { shown };
                 self.totals.outcomes[at].count(Outcome::of(cells[at].raw, Some(released)));
@@ -261,6 +266,12 @@ impl<'a> TableComparison<'a> {
             Some(standing) => Ok(standing),
             None if cell.label == cell.raw => Err(Fault::Revealed),
             None if may_be_earlier && labels.is_attribute(at) => Ok(Standing::Stated),
+            None if self.table.takes_lowest(at) && may_be_lower(cell) => {
+                let kind = self.table.file.treatment.columns[at].finding.kind;
+                let claim = Claim::Disagrees(head.patient.ok_or(Fault::Label)?, kind);
+                self.totals.findings.census.claim(claim, self.table.file.path, head.record);
+                Ok(Standing::Stated)
+            }
             None => Err(Fault::Label),
         }
     }
@@ -271,6 +282,16 @@ impl<'a> TableComparison<'a> {
 }
 
 impl Table<'_> {
+    /// Whether a column is a trait that has one label for each patient, that of the lowest value.
+    #[inline]
+    fn takes_lowest(&self, at: usize) -> bool {
+        let kind = self.file.treatment.columns[at].finding.kind;
+        match kind {
+            Some(_) => takes_lowest(kind) && self.terms.plan.recodes_locally(),
+            None => self.labels.as_ref().is_some_and(|labels| labels.is_demographic(at)),
+        }
+    }
+
     /// Judges a cell that is no label, and not the derived one.
     fn judge_difference(
         &self,

@@ -245,6 +245,40 @@ fn every_part_of_a_document_is_checked() {
     }
 }
 
+/// A table and documents, with two records of each patient. One has two birth dates in both.
+fn records_that_disagree() -> Vec<(String, String)> {
+    let mut table = "patient_id,sex,birth_date,visit_date\n".to_owned();
+    let mut files = Vec::new();
+    for (patient, visit) in (0..40).flat_map(|patient| [(patient, 1), (patient, 2)]) {
+        let year = 1940 + patient + if (patient, visit) == (3, 2) { 45 } else { 0 };
+        table += &format!("P73{patient:03},F,{year}-04-12,2024-0{visit}-{}\n", 10 + patient % 17);
+        let document = format!(
+            r#"<ClinicalDocument xmlns="urn:hl7-org:v3"><recordTarget><patientRole>
+               <id root="2.16.840.1.113883.19.77" extension="K58{patient:03}"/>
+               <patient><birthTime value="{year}0412"/></patient>
+               </patientRole></recordTarget></ClinicalDocument>"#
+        );
+        if patient < 12 {
+            files.push((format!("{patient}-{visit}.xml"), document));
+        }
+    }
+    files.push((TABLE.to_owned(), table));
+    files
+}
+
+#[test]
+fn only_a_patient_whose_records_disagree_may_get_the_label_of_an_earlier_birth() {
+    let case = Case::new(crate::study_record::plan("research-cohort"), &records_that_disagree());
+    let forgery = case.forge();
+    assert!(forgery.proof().stated > 0);
+
+    let start = r#"<birthTime value=""#;
+    for file in forgery.files.keys().filter(|file| forgery.text(file).contains(start)) {
+        forgery.edit(file, |text| text.replace(&format!("{start}19"), &format!("{start}18")));
+    }
+    assert!(forgery.faults().contains(&Fault::Label));
+}
+
 #[test]
 fn a_text_that_the_run_has_extracted_differently_is_unproved_and_accuses_nobody() {
     for note in [word_processor_file(), document(), column_with(&format!(r"{{\rtf1 {WORDS}}}"))] {
