@@ -100,6 +100,8 @@ pub struct Edge {
     pub required: bool,
     /// Whether an object is invalid if only such properties are left in it.
     pub inert: bool,
+    /// Whether its element has a primitive type.
+    pub primitive: bool,
 }
 
 /// The kinds of JSON behind an edge.
@@ -399,6 +401,7 @@ impl Automaton {
                 target: Target::ResourceType,
                 required: true,
                 inert: true,
+                primitive: true,
                 number: 0,
             }
         } else {
@@ -476,6 +479,7 @@ impl Automaton {
                     "status" => of_name == "Narrative",
                     _ => false,
                 },
+                primitive: model.category(element.ty) == Category::Primitive,
                 number: 0,
             }
         };

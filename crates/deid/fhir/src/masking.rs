@@ -59,7 +59,7 @@ impl Splicer<'_> {
         let (name, counterpart) = match key.strip_prefix('_') {
             _ if first == b']' => return None,
             Some(value) => (key.to_string(), Some(value.to_owned())),
-            None if first == b'{' => (key.to_string(), None),
+            None if !member.primitive => (key.to_string(), None),
             None => (format!("_{key}"), Some(format!("_{key}"))),
         };
         if counterpart.is_some_and(|other| self.has_member(member.parent, &other)) {

@@ -26,7 +26,24 @@ struct ValuePlace {
     ordinal: u32,
     required: bool,
     inert: bool,
+    primitive: bool,
     item: bool,
+}
+
+impl ValuePlace {
+    /// The place of a member of which the model knows nothing.
+    #[inline]
+    fn new(start: usize, parent: u32, ordinal: u32) -> ValuePlace {
+        ValuePlace {
+            start,
+            parent,
+            ordinal,
+            required: false,
+            inert: false,
+            primitive: false,
+            item: false,
+        }
+    }
 }
 
 /// Reads one record.
@@ -82,14 +99,7 @@ impl<'a> Walker<'a> {
             return fault(at, FaultKind::UnknownResource);
         };
         let state = self.root(ty, None, at);
-        let place = ValuePlace {
-            start: at,
-            parent: NONE,
-            ordinal: 0,
-            required: false,
-            inert: false,
-            item: true,
-        };
+        let place = ValuePlace { item: true, ..ValuePlace::new(at, NONE, 0) };
         let end = self.enter_resource(place, ty, state, at, 0)?;
         match space(self.bytes, end) {
             rest if rest == self.bytes.len() => Ok(()),
@@ -212,14 +222,7 @@ impl<'a> Walker<'a> {
                 if is_resource {
                     self.add_member(key, value);
                 }
-                let mut member = ValuePlace {
-                    start: at,
-                    parent: entry,
-                    ordinal,
-                    required: false,
-                    inert: false,
-                    item: false,
-                };
+                let mut member = ValuePlace::new(at, entry, ordinal);
                 let end = match edge {
                     Some(edge) => {
                         if edge.number < u64::BITS {
@@ -233,6 +236,7 @@ impl<'a> Walker<'a> {
                         previous = edge.number;
                         member.required = edge.required;
                         member.inert = edge.inert;
+                        member.primitive = edge.primitive;
                         match self.automaton.content(edge.child) {
                             Content::Other => self.member(member, edge, key, value, depth + 1)?,
                             _ => self.member_with_content(member, edge, key, value, depth + 1)?,
@@ -415,14 +419,7 @@ impl<'a> Walker<'a> {
         let (mut ordinal, mut content) = (0, 0);
         loop {
             let inert = self.bytes.get(at) == Some(&b'n');
-            let place = ValuePlace {
-                start: at,
-                parent: entry,
-                ordinal,
-                required: false,
-                inert,
-                item: true,
-            };
+            let place = ValuePlace { inert, item: true, ..ValuePlace::new(at, entry, ordinal) };
             let end = item(self, place, at)?;
             ordinal += 1;
             content += u32::from(!inert);
@@ -565,6 +562,7 @@ impl<'a> Walker<'a> {
             what,
             required: place.required,
             inert: place.inert,
+            primitive: place.primitive,
             escaped: false,
             fate: Fate::Stay,
         });

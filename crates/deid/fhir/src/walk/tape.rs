@@ -59,6 +59,8 @@ pub struct Entry {
     pub required: bool,
     /// Whether the object around it counts as empty if only this is left in it.
     pub inert: bool,
+    /// Whether it is a member whose element has a primitive type, whatever its JSON is.
+    pub primitive: bool,
     /// Whether it is a string with escapes.
     pub escaped: bool,
     /// Its fate in the output.

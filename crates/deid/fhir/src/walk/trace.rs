@@ -91,7 +91,7 @@ impl Walker<'_> {
         let renumbered = |entry: u32| entry - trace.first + first;
         if let Some((own, inner)) = trace.entries.split_first() {
             let (start, value) = (offset(place.start), offset(at));
-            let ValuePlace { parent, ordinal, required, inert, .. } = place;
+            let ValuePlace { parent, ordinal, required, inert, primitive, .. } = place;
             self.tape.entries.push(Entry {
                 start,
                 value,
@@ -102,6 +102,7 @@ impl Walker<'_> {
                 resource,
                 required,
                 inert,
+                primitive,
                 ..*own
             });
             let moved = |byte: u32| byte - own.value + value;

@@ -323,6 +323,7 @@ const ODD_RECORDS: &str = r##"{"resourceType":"Patient","id":"p-10001","name":{"
 
 {"id":"","resourceType":"Immunization","status":null,"occurrenceDateTime":"2020","patient":{"reference":"Patient?identifier=s|7"},"contained":[{"resourceType":"Alien","id":"a"},{"resourceType":"Basic","id":"b"},7],"vaccineCode":{"extension":[{"url":"http://hl7.org/fhir/StructureDefinition/data-absent-reason","valueCode":"masked"}]}}
 {"resourceType":"Alien","id":"p-10001"}
+{"resourceType":"Procedure","status":{"text":"done"},"subject":"Patient/p-10001"}
 {"resourceType":"DocumentReference","subject":{"reference":"Patient/p-10001"},"text":{"status":"generated","div":"<div>Seen p-10001 on 2020-03-04 &amp; well</div>"},"content":[{"attachment":{"data":"PHA+Q2FsbCA2MTctNTU1LTAxNDIgPGI+bm93PC9iPjwvcD4=","contentType":"text/html"}},{"attachment":{"contentType":"image/png","data":"iVBORw0KGgo="}}]}
   
 {"resourceType":"Observation","status":"entered-in-error","code":{"text":"Age"},"subject":{"reference":"urn:uuid:7"},"valueString":"77","component":[{"valueInteger":1},{"valueInteger":2},{"valueString":"x"}],"modifierExtension":[{"url":"u","valueBoolean":true}]}
