@@ -127,7 +127,7 @@ impl<'a> Lister<'a> {
         let first = self.fields.len();
         let read = self.any_value(slot)?;
         let mut duties = (first..self.fields.len()).map(|at| self.fields.field(at).duty);
-        if !duties.any(|duty| matches!(duty, Duty::Derive | Duty::Clean)) {
+        if duties.all(|duty| matches!(duty, Duty::Keep | Duty::Group | Duty::Sequence)) {
             self.fields.truncate(first);
         }
         Ok(read)

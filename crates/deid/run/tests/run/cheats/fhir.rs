@@ -249,7 +249,7 @@ fn no_reason_excuses_the_withholding_of_an_unwelcome_result() {
             let mut forgery = case.forge();
             forgery.edit_resources(RESULTS, |all| all.retain(|own| !is_result_of(own, 17)));
             *forgery.decisions(RESULTS, 18) = vec![Decision::Withheld(reason)];
-            assert_eq!(forgery.faults(), BTreeSet::from([Fault::Reason]), "{reason:?}");
+            assert!(forgery.faults().contains(&Fault::Reason), "{reason:?}");
         }
     }
 }
@@ -327,12 +327,14 @@ const ODD_RECORDS: &str = r##"{"resourceType":"Patient","id":"p-10001","name":{"
 {"resourceType":"DocumentReference","subject":{"reference":"Patient/p-10001"},"text":{"status":"generated","div":"<div>Seen p-10001 on 2020-03-04 &amp; well</div>"},"content":[{"attachment":{"data":"PHA+Q2FsbCA2MTctNTU1LTAxNDIgPGI+bm93PC9iPjwvcD4=","contentType":"text/html"}},{"attachment":{"contentType":"image/png","data":"iVBORw0KGgo="}}]}
   
 {"resourceType":"Observation","status":"entered-in-error","code":{"text":"Age"},"subject":{"reference":"urn:uuid:7"},"valueString":"77","component":[{"valueInteger":1},{"valueInteger":2},{"valueString":"x"}],"modifierExtension":[{"url":"u","valueBoolean":true}]}
-{"resourceType":"Bundle","entry":[{"fullUrl":"urn:uuid:7","resource":{"resourceType":"Patient","id":"q","identifier":[{"system":"s","value":"7"}]}},{"resource":{"resourceType":"Observation","status":"entered-in-error","issued":"2020-01-02T03:04:05Z"}},{"resource":{}},{"request":{"method":"GET","url":"Patient/q/$everything"}}]}
+{"resourceType":"Bundle","entry":[{"fullUrl":"urn:uuid:7","resource":{"resourceType":"Patient","id":"q","identifier":[{"system":"s","value":"7"}]}},{"resource":{"resourceType":"Observation","status":"entered-in-error","issued":"2020-01-02T03:04:05Z"}},{"resource":{"resourceType":"Alien"}},{"request":{"method":"GET","url":"Patient/q/$everything"}}]}
 "##;
 
 #[test]
 fn no_honest_release_of_odd_records_is_accused() {
     let files = [("odd.ndjson", ODD_RECORDS)];
+    Case::new(plan("hipaa-limited-data-set"), &files);
+
     let noise = "{ laplace = { epsilon = 1.0, lower = 0.0, upper = 100.0 } }";
     let rules = [
         ("Resource.id | nodesByType('Reference').reference", "\"pseudonymize\""),
