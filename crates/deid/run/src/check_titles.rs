@@ -24,7 +24,6 @@ const TITLES: &[(&str, &str)] = &[
     ("authentication code fit", "authentication code match"),
     ("table of patients is that of the run", "patient table matches the receipt"),
     ("are those of the receipt", "match the receipt"),
-    ("are those of the run", "are reproduced"),
-    ("is exactly what the plan makes of the raw data", "is reproduced exactly from the raw data"),
-    ("is the one that the plan gives", "is reproduced"),
+    ("are those of the run", "match the files"),
+    ("is exactly what the plan makes of the raw data", "follows from the raw data"),
 ];

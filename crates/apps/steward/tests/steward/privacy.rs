@@ -48,7 +48,7 @@ fn the_built_in_plans_release_a_hospital_of_a_thousand_and_verify() {
             let receipt = format!("{out}/receipt.json");
             let verify = ["verify", &receipt, "--raw", &raw, "--key", "k.key", "--threads", "1"];
             let said = home.ok(&[&verify[..], &["--json"]].concat());
-            assert!(said.stdout.contains("the recoding is the one that the plan gives"));
+            assert!(said.json()["values"]["proved"].as_u64() > Some(0));
         }
     }
     // The receipt also covers the result of the search, so a changed level is detected.
@@ -204,7 +204,7 @@ fn a_release_is_checked_together_with_the_earlier_ones() {
         let verify = ["verify", "again/receipt.json", "--raw", "t.csv", "--key", "k.key"];
         home.ok(&verify);
         let said = home.ok(&[&verify[..], &["--earlier", "january", "--json"]].concat());
-        assert!(said.stdout.contains("the figures of earlier releases are those of the run"));
+        assert_eq!(said.json()["holds"], true);
 
         // Now there are five women and three men. Each class is large enough by itself, but the
         // earlier release reveals who is new.
@@ -254,7 +254,7 @@ fn an_earlier_release_that_was_changed_or_is_of_another_key_is_an_error() {
     home.write("january/t.csv", &table);
     home.write(
         "january/receipt.json",
-        receipt.replacen("\"linkable\": true", "\"linkable\": false", 1),
+        receipt.replacen("\"linkable\":true", "\"linkable\":false", 1),
     );
     let said = again("b");
     assert!(

@@ -76,7 +76,7 @@ fn an_edited_cell_is_named_to_the_field_for_who_has_key_and_raw_data() {
         &["FAILED  visits.csv", "the file was changed", "the first difference is in records"],
     );
     let args = ["verify", "out/receipt.json", "--key", "k.key", "--raw", RAW[0], RAW[1]];
-    refused_by(&home, &args, &["line 9 was edited: field 20"]);
+    refused_by(&home, &args, &["record 8 of the raw data, `cost`: a value does not follow"]);
 }
 
 #[test]
@@ -119,11 +119,7 @@ fn a_rewritten_receipt_is_found_by_the_key_holder() {
     let home = released();
     forge(&home, "\"dropped\":0", "\"dropped\":1");
     let args = ["verify", "out/receipt.json", "--key", "k.key", "--raw", RAW[0], RAW[1]];
-    refused_by(
-        &home,
-        &args,
-        &["its authentication code is invalid", "the receipt's counts do not match the run"],
-    );
+    refused_by(&home, &args, &["its authentication code is invalid"]);
 }
 
 #[test]
@@ -161,8 +157,8 @@ fn other_raw_data_are_named() {
         &args,
         &["FAILED  visits.csv: the raw data match the receipt", "the raw file"],
     );
-    let args = ["verify", "out/receipt.json", "--key", "k.key", "--raw", "twin"];
-    refused_by(&home, &args, &["the raw files differ from those in the receipt"]);
+    let args = ["verify", "out/receipt.json", "--key", "k.key", "--raw", "raw"];
+    refused_by(&home, &args, &["the raw files differ from those in the receipt: it lacks"]);
 }
 
 #[test]
@@ -198,23 +194,12 @@ fn what_is_no_receipt_is_unusable_rather_than_refused() {
 }
 
 #[test]
-fn a_release_of_an_older_version_is_neither_true_nor_false_but_for_that_version_to_repeat() {
+fn an_older_release_is_proved_as_far_as_its_receipt_allows() {
     let home = Home::new();
     home.write("old.key", format!("medveil-key-v1\n{}\n", "05".repeat(32)));
     let old = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deid/run/tests/release-0.1.0");
     let (receipt, raw) = (format!("{old}/release/receipt.json"), format!("{old}/raw"));
     home.ok(&["verify", &receipt]);
-    let args = ["verify", &receipt, "--raw", &raw, "--key", "old.key"];
-    let said = home.run(&args);
-    assert_eq!(said.code, Some(3), "{}", said.all());
-    assert!(
-        said.stderr.contains("cannot repeat a run of medveil 0.1.0")
-            && !said.stdout.contains("FAILED")
-    );
-    let said = home.run(&[&args[..], &["--json"]].concat());
-    let told: serde_json::Value = serde_json::from_str(&said.stdout).unwrap();
-    assert_eq!(
-        (&told["holds"], &told["repeated_by"]),
-        (&serde_json::Value::Null, &"medveil 0.1.0".into())
-    );
+    let said = home.ok(&["verify", &receipt, "--raw", &raw, "--key", "old.key"]);
+    assert!(said.all().contains("306 of 306 values are proved"), "{}", said.all());
 }

@@ -1,11 +1,11 @@
 //! Checks a release against its raw data: first that they are those of the receipt, and then that
 //! the release follows from them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 
-use medveil_checker::{Contradiction, Proof, Scope};
+use medveil_checker::{Contradiction, Fault, Proof, Scope};
 use medveil_decisions::{Decisions, FILE_NAME};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::job::Job;
@@ -228,15 +228,23 @@ fn report(receipt: &Receipt, proof: &Proof, result: &mut Verification) {
     }
 
     // What remains concerns the whole release, or raw files that it lacks.
-    let is_listed = BTreeSet::from_iter(receipt.files.iter().map(|file| file.path.as_str()));
-    let mut others =
-        Vec::from_iter(by_file.into_values().flatten().take(MOST_SHOWN).map(contradiction));
-    let released = proof.recounts.keys().map(String::as_str);
-    if BTreeSet::from_iter(released) != is_listed && others.is_empty() && proof.contradicted == 0 {
+    let explain = |found: &Contradiction| match found.fault {
+        Fault::MissingRecord => message!(
+            "verify.raw_data",
+            "the raw files differ from those in the receipt: it lacks {}",
+            "原始数据的文件与回执所列不同：回执中没有 {}",
+            found.file
+        ),
+        _ => contradiction(found),
+    };
+    let mut others = Vec::from_iter(by_file.into_values().flatten().take(MOST_SHOWN).map(explain));
+    let unchecked = receipt.files.iter().find(|file| !proof.recounts.contains_key(&file.path));
+    if let Some(file) = unchecked.filter(|_| proof.contradicted == 0) {
         others.push(message!(
             "verify.raw_data",
-            "the raw files differ from those in the receipt",
-            "原始数据的文件与回执所列不同"
+            "the plan releases nothing of {}",
+            "方案不发布 {} 的任何内容",
+            file.path
         ));
     }
     result.add(

@@ -22,5 +22,8 @@ fn assert_verifies(home: &Home, release: &str, raw: &str, key: &str) {
     let values = &said.json()["values"];
     assert_eq!(values["contradicted"], 0, "{release}");
     assert!(values["proved"].as_u64() > Some(0), "{release}: {values}");
-    assert_eq!(said.code == Some(3), values["unproved"] != 0, "{release}: {values}");
+    let is_unproved = values["unproved"] != 0;
+    assert_eq!(said.code == Some(3), is_unproved, "{release}: {values}");
+    assert_eq!(said.json()["holds"].is_null(), is_unproved, "{release}");
+    assert_eq!(said.json()["repeated_by"].is_string(), is_unproved, "{release}");
 }
