@@ -176,7 +176,11 @@ impl<'a> Variable<'a> {
                     | Kind::Education
             )
         );
-        self.bands.is_empty() && is_quantity && (ranges.is_some() || are_dates) && !is_untruncated
+        // A range is no mean, so it must at least meet the value.
+        let is_number = ranges.is_some_and(|(label, value)| {
+            label[0] == label[1] || label[0] <= value[1] && value[0] <= label[1]
+        });
+        self.bands.is_empty() && is_quantity && (is_number || are_dates) && !is_untruncated
     }
 }
 
