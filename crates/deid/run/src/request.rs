@@ -49,7 +49,7 @@ impl Request<'_> {
         self.is_partial() || self.settled.values().any(|file| file.format.is_some())
     }
 
-    /// Whether the inputs are selected records of larger files. An auditor repeats single records,
+    /// Whether the inputs are selected records of larger files. An auditor checks single records,
     /// so their results must not depend on other records.
     pub(super) fn is_partial(&self) -> bool {
         self.settled.values().any(|file| !file.positions.is_empty())

@@ -99,7 +99,7 @@ pub(super) fn check_plan(request: &Request<'_>) -> Result<(), DatasetError> {
 }
 
 fn is_resolved(request: &Request<'_>) -> bool {
-    // An auditor repeats single records of registered files, so they must not depend on others.
+    // An auditor checks single records of registered files, so they must not depend on others.
     !request.is_registered() && request.study.links_numbers(request.plan)
 }
 

@@ -83,7 +83,7 @@ impl Delivery<'_> {
         if report.is_some_and(|file| file.is_emptied(&variable.name)) {
             return Some(Loss { lost: 1, due: 1, cause: Cause::Risk });
         }
-        // A node empties unlisted items, which is no loss. An audit repeats a few records without
+        // A node empties unlisted items, which is no loss. A selection reads a few records without
         // the privacy models, and their losses say nothing about the others.
         if self.request.is_partial() && !(plan.privacy.is_some() && all.is_gone()) {
             return Some(Loss { lost: 0, due: 1, cause: Cause::Rule });

@@ -27,7 +27,7 @@ impl Offer<'_> {
     pub(crate) fn require(&self) -> Result<(), DatasetError> {
         let request = self.request;
         let reasons = self.unmet();
-        // A custodian has checked the whole dataset, of which an auditor repeats single files.
+        // A custodian has checked the whole dataset, of which an auditor checks single files.
         if reasons.is_empty() || request.is_partial() {
             return Ok(());
         }

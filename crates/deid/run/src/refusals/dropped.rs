@@ -27,7 +27,7 @@ pub(crate) fn dropped_patients(
 ) -> Result<BTreeSet<PatientKey>, DatasetError> {
     let mut dropped = BTreeSet::new();
 
-    // An auditor repeats single files, whose rows must not depend on the sample.
+    // An auditor checks single files, whose rows must not depend on the sample.
     let has_work = sources.len() > 1 && request.plan.filters().next().is_some();
     let Some(extract) = request.study.extract().filter(|_| has_work) else { return Ok(dropped) };
     let job = &Job { progress: &|_| (), ..*job };

@@ -110,12 +110,6 @@ impl ColumnBlock {
     pub(crate) fn text(&self, row: usize, column: usize) -> &str {
         self.columns[column].text(row)
     }
-
-    /// The text of each cell of a column.
-    pub(crate) fn column(&self, column: usize) -> impl Iterator<Item = &str> {
-        let values = self.columns[column].values();
-        self.columns[column].codes().iter().map(move |code| values[*code as usize])
-    }
 }
 
 impl TextRows for ColumnBlock {

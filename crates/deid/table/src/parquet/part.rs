@@ -6,7 +6,7 @@
 //! (nested, binary, time spans) has only the bytes or text that the leaves have.
 //!
 //! Records keep their leaves in both cases, and a plan gives the same results. So an auditor can
-//! run the plan again on rows that are opened to him.
+//! check the rows that are opened to him.
 
 use std::fs::File;
 use std::io::Write;

@@ -42,10 +42,11 @@ pub(super) fn review(
     let mut reviewed = Reviewed::default();
     let mut suppressed = 0;
     for (file, schema) in context.schema.iter().enumerate() {
+        let layout = context.layouts[file];
         let before = reviewed.checked.suppressed;
         let of_file = rows.range((file, 0)..(file + 1, 0)).map(|(_, row)| row);
         let part = Vec::from_iter(of_file.filter(|row| reviewed.sort(checker, row, admitted)));
-        if counts_as_suppressed(context.layouts[file].format()) {
+        if counts_as_suppressed(layout.format()) {
             suppressed += reviewed.checked.suppressed - before;
         }
         if part.is_empty() {
@@ -61,6 +62,9 @@ pub(super) fn review(
         }
         // Rows show that a label covers its value, but not that its class is large enough.
         reviewed.unproven.extend(recoded.iter().map(|column| Unproven::new(&schema.path, column)));
+        if context.plan.recodes_locally() && !layout.is_table() {
+            reviewed.unproven.insert(Unproven::new(layout.format().facts().name, "demographics"));
+        }
 
         // A plan that cannot be bound to these rows would have failed on all of them.
         let Some(proof) = checker.check(file, &part)? else {
@@ -108,10 +112,15 @@ impl Reviewed {
                     self.checked.suppressed += 1;
                     return true;
                 }
+                None if stays_with_its_patient(context, row.file) => {
+                    self.checked.dropped += 1;
+                    self.unproven.insert(Unproven::new(path, WITHHELD));
+                    return false;
+                }
                 // Nobody has recorded a reason, so only the posted number bounds such rows.
                 None if decisions.is_none() => {
                     self.checked.suppressed += 1;
-                    self.unproven.insert(Unproven::new(path, "withheld-records"));
+                    self.unproven.insert(Unproven::new(path, WITHHELD));
                     return false;
                 }
                 _ => LEFT_OUT,
@@ -160,6 +169,18 @@ fn may_be_decided(context: &Context<'_>, file: usize, reason: Withheld) -> bool 
             false => reason == Withheld::Omitted,
         }
 }
+
+/// Whether a whole file may have stayed behind because a rule drops its patient. A run sets such a
+/// file aside before it decides anything.
+fn stays_with_its_patient(context: &Context<'_>, file: usize) -> bool {
+    let Context { plan, schema, layouts, openings, .. } = context;
+    !layouts[file].is_table()
+        && may_drop_patients(plan, schema)
+        && openings.output.iter().all(|released| released.path != schema[file].path)
+}
+
+/// Stands for a column in what is [`Unproven`].
+const WITHHELD: &str = "withheld-records";
 
 const LEFT_OUT: (Verdict, Fault) = (Verdict::DroppedRows, Fault::LeftOut);
 const NOT_SELECTED: (Verdict, Fault) = (Verdict::NoConsent, Fault::Consent);

@@ -1,7 +1,7 @@
 //! The variables that an application lists, each with its precision.
 //!
 //! The precisions go into the plan. The list itself narrows the grant's [`Scope`]: a run would
-//! choose its keys by the tables that it is given, and an auditor repeats one table at a time.
+//! choose its keys by the tables that it is given, and an auditor checks one table at a time.
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;

@@ -104,8 +104,8 @@ fn messages_of_several_patients_and_batches_that_are_not_whole_are_not_registere
 #[test]
 fn messages_with_a_raw_name_or_other_noise_are_caught() {
     for (from, to, verdict, place) in [
-        (r#"||""|||F"#, "||王某|||F", Verdict::UnmaskedField, "PID-5.1"),
-        ("\rMSH", "1\rMSH", Verdict::ForeignNoise, "OBX-5.1"),
+        (r#"||""|||F"#, "||王某|||F", Verdict::UnmaskedField, "PID-5"),
+        ("\rMSH", "1\rMSH", Verdict::ForeignNoise, "OBX-5"),
     ] {
         let (world, request) = edited(feed(batch(20), "").consenting(1..=20), move |release, _| {
             replace(&release.join("lab.hl7"), from.as_bytes(), to.as_bytes());

@@ -213,7 +213,11 @@ fn recoded_variables_pass_their_audit() {
 
 #[test]
 fn a_false_label_or_a_day_beside_a_label_fails_the_audit() {
-    for (old, new, fault) in [(",19", ",soon", Fault::Label), (",,,", ",,27,", Fault::Value)] {
+    for (old, new, fault) in [
+        (",19", ",18", Fault::Label),
+        (",19", ",soon", Fault::Value),
+        (",,,", ",,27,", Fault::Value),
+    ] {
         let world = births_in_parts().hospital_under(builtin::text("research-cohort").unwrap());
         let (world, request) = cheated(world.consenting(1..=20), "people.csv", move |output, _| {
             output.lines.iter_mut().for_each(|line| *line = line.replace(old, new));

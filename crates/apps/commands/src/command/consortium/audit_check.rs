@@ -372,7 +372,7 @@ fn chinese(fault: Fault) -> &'static str {
         Fault::Unreadable => "封装内容无法解读",
         Fault::Plan => "方案不是合同所定",
         Fault::PlanFails => "方案无法在这些记录上执行",
-        Fault::Commitment => "密钥与种子不符合承诺",
+        Fault::Commitment => "密钥、种子或处理决定不符合承诺",
         Fault::Decisions => "处理决定缺失或不符合承诺",
         Fault::Source => "来源与登记不符",
         Fault::Output => "发布与登记不符",
