@@ -97,7 +97,9 @@ impl<'a> ImageFields<'a> {
         record: &Record<'_>,
     ) -> Result<Option<String>, Failure> {
         let (tag, new) = match &self.derivations[field.note as usize] {
-            Derivation::Same => return Ok(None),
+            Derivation::Same | Derivation::Cleaner { is_labelled: true, .. } => return Ok(None),
+            // Only its spans prove a cleaned text, since the cleaner is a detector.
+            Derivation::Cleaner { .. } => return Err(Failure::Removed),
             Derivation::Rewritten => return Ok(Some(REWRITTEN.to_owned())),
             Derivation::Constant(text) => return Ok(Some(text.clone())),
             Derivation::Uids(range) => {
@@ -237,7 +239,7 @@ impl FieldReader for ImageFields<'_> {
 
     fn cleaner(&self, field: &Field) -> Option<&dyn Transform> {
         match self.derivations[field.note as usize] {
-            Derivation::Action { action, .. } => Some(&*self.rules.action(action).transform),
+            Derivation::Cleaner { action, .. } => Some(&*self.rules.action(action).transform),
             _ => None,
         }
     }
@@ -245,7 +247,7 @@ impl FieldReader for ImageFields<'_> {
     fn cleaner_input(&mut self, field: SourceField<'_>) -> CleanerInput {
         let reads_patient = matches!(
             self.derivations[field.field.note as usize],
-            Derivation::Action { action, .. } if !self.rules.action(action).by_value
+            Derivation::Cleaner { action, .. } if !self.rules.action(action).by_value
         );
         CleanerInput {
             text: field.value.to_owned(),

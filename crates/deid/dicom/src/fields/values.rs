@@ -41,6 +41,8 @@ pub(super) enum Derivation {
     Uids(Range<usize>),
     /// An action changes this text.
     Action { action: u16, tag: Tag, vr: VR, text: String, occurrence: u32 },
+    /// This action cleans the text. `is_labelled` if a label may stand for it.
+    Cleaner { action: u16, is_labelled: bool },
 }
 
 impl Listing<'_, '_> {
@@ -210,13 +212,18 @@ impl Listing<'_, '_> {
             Some(_) => (Duty::Derive, listed(tag, part)),
             None => (Duty::Remove, part),
         };
-        let mut note = 0;
-        if duty != Duty::Remove && self.own.is_some() {
-            let occurrence = self.occurrences[usize::from(action)];
-            self.occurrences[usize::from(action)] += 1;
-            let text = part.to_owned();
-            note = self.note(Derivation::Action { action, tag, vr, text, occurrence });
-        }
+        let note = match duty {
+            Duty::Clean => {
+                let is_labelled = field.role == Role::Fact && part != counterpart;
+                self.note(Derivation::Cleaner { action, is_labelled })
+            }
+            Duty::Derive if self.own.is_some() => {
+                let occurrence = self.occurrences[usize::from(action)];
+                self.occurrences[usize::from(action)] += 1;
+                self.note(Derivation::Action { action, tag, vr, text: part.to_owned(), occurrence })
+            }
+            _ => 0,
+        };
         self.fields.source.push(Field { duty, note, ..field }, value);
     }
 }

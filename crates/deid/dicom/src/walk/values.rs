@@ -2,6 +2,7 @@
 
 use dicom_core::VR;
 use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
+use medveil_deid_core::spans::PlainText;
 
 use super::{Stop, Walk};
 use crate::actions::Operand;
@@ -28,7 +29,8 @@ impl Walk<'_, '_> {
         let is_term = cleans_text
             && matches!(element.vr, VR::LO | VR::SH)
             && !self.identifiers.are_in(element.tag, element.vr, text.trim_matches([' ', '\0']))
-            && !self.has_known_identifier(action, &text);
+            && !self.has_known_identifier(action, &text)
+            && PlainText::read(&text).is_some_and(|plain| plain.text() == &*text);
         let mut new = String::new();
         let (mut changed, mut left) = (false, false);
         for (at, part) in text.split('\\').enumerate().filter(|_| !is_term) {
