@@ -142,11 +142,11 @@ def test_receipts_that_bind_stored_types_still_verify(way, tmp_path):
     assert medveil.verify(old / way, raw=raw, key=key)
 
 
-def test_a_release_of_another_engine_names_the_program_that_can_repeat_it(tmp_path):
+def test_a_release_of_the_first_version_is_proved_without_decisions(tmp_path):
     old, key = Path(__file__).parents[3] / "deid/run/tests/release-0.1.0", tmp_path / "old.key"
     key.touch(0o600)
     key.write_text(f"medveil-key-v1\n{'05' * 32}\n")
     assert medveil.verify(old / "release")
     checks = medveil.verify(old / "release", raw=old / "raw", key=key)
-    assert (checks.holds, checks.repeated_by) == (None, "medveil 0.1.0")
-    assert not checks and "verify the release with medveil 0.1.0" in repr(checks)
+    assert (checks.holds, checks.repeated_by) == (True, None)
+    assert checks.values["proved"] > 0 == checks.values["unproved"]

@@ -8,6 +8,7 @@ use medveil_deid_core::order::Order;
 use medveil_treatment::TableTreatment;
 
 use crate::block::{ColumnBlock, StoredTable};
+use crate::parquet::values::ColumnTypes;
 use crate::pass;
 use crate::reader::{ReadExtent, TableReader};
 use crate::shared_facts::Terms;
@@ -17,6 +18,7 @@ pub struct TreatedTable {
     pub treatment: TableTreatment,
     /// The order in which its records must leave; `None` for that of the source.
     pub order: Option<Order>,
+    pub types: ColumnTypes,
 }
 
 /// Consecutive records of a source table.

@@ -121,6 +121,7 @@ pub use crate::parquet::spread::exchange;
 pub use crate::parquet::spread::partition::Partition;
 pub use crate::parquet::spread::{Answers, Cluster, Round, Spread};
 pub use crate::parquet::table::{ParquetPart, ParquetTable};
+pub use crate::parquet::values::ColumnTypes;
 pub use crate::parquet::zone::{TimeZone, UnknownTimeZone};
 pub use crate::patient_rows::{FoundRow, LinkedTable, PatientRows};
 pub use crate::recode::{Counted, Recoded, Roles};

@@ -213,8 +213,7 @@ impl<'a> TableComparison<'a> {
             let ColumnLayout { at, is_written, is_indirect, .. } = self.table.layout.columns[index];
             let shown = self.columns[at].map_or("", |column| texts[column][row]);
             let shows_labels = self.table.shows_labels(at);
-            let is_same = written[at] == shown
-                || self.table.file.is_typed && is_same_value(written[at], shown);
+            let is_same = written[at] == shown || self.table.is_stored_as(at, written[at], shown);
 
             if let Some(patient) = head.patient.filter(|_| self.table.takes_lowest(at)) {
                 let kind = self.table.file.treatment.columns[at].finding.kind;

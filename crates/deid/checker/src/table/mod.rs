@@ -54,6 +54,8 @@ pub struct TableFile<'a> {
     pub has_header: bool,
     /// Whether the release stores numbers and dates by value, and not as they were written.
     pub is_typed: bool,
+    /// What a column holds in place of a time, such as one that the clocks of its zone skip.
+    pub stored_time: &'a (dyn Fn(usize, &str) -> Option<String> + Sync),
     /// Whether a cell that a spreadsheet would run gets an apostrophe.
     pub escapes_formulas: bool,
     /// For a release without decisions: the columns that its receipt names as recoded.

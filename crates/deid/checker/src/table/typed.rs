@@ -3,6 +3,17 @@
 use medveil_deid_core::code::calendar::Date;
 use medveil_identifiers::decimal::Decimal;
 
+use super::Table;
+
+impl Table<'_> {
+    /// Whether a typed column shows `stored` once it is given the derived value.
+    pub(super) fn is_stored_as(&self, at: usize, derived: &str, stored: &str) -> bool {
+        self.file.is_typed
+            && (is_same_value(derived, stored)
+                || (self.file.stored_time)(at, derived).is_some_and(|time| time == stored))
+    }
+}
+
 /// Whether a derived text and the text of a typed cell are one value.
 pub(super) fn is_same_value(derived: &str, stored: &str) -> bool {
     if let (Ok(derived), Ok(stored)) = (Decimal::parse(derived), Decimal::parse(stored))

@@ -25,7 +25,7 @@ pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
     let terms = &own.terms(request, beside);
     let in_source = |error| DatasetError::Table { file: source.path.display().to_string(), error };
 
-    let TreatedTable { treatment, order } =
+    let TreatedTable { treatment, order, types } =
         match table.treat(open(source)?, source.size, terms, job) {
             // A table of which the plan releases no column stays in the hospital.
             Err(TableError { trouble: Trouble::NothingReleased, .. }) if !file.path.exists() => {
@@ -52,6 +52,7 @@ pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
             .unwrap_or(source.size),
         has_header: hints.header != Some(false),
         is_typed: source.format == Format::Parquet || is_workbook,
+        stored_time: &|column, time| types.stored_time(column, time),
         escapes_formulas: source.format == Format::Csv && !is_workbook,
         recoded: searched
             .filter(|column| column.level > 0)

@@ -24,6 +24,7 @@ use crate::block::{BlockOrigin, ColumnBlock, StoredTable};
 use crate::checked::TreatedTable;
 use crate::generalise::Generalisation;
 use crate::outcome::{Protection, TableOutcome};
+use crate::parquet::values::ColumnTypes;
 use crate::pass::BoundTable;
 use crate::release::{BlockExecutor, BlockFigures, UTILITY_ROWS};
 use crate::shared_facts::Terms;
@@ -75,7 +76,7 @@ pub(super) fn treat(
     let mut treatment = column_kinds::treat(&opened, terms)?;
     let delimiter = opened.dialect.delimiter;
     opened.reading()?.following(&treatment, delimiter).wrap_actions(&mut treatment, terms.study)?;
-    Ok(TreatedTable { treatment, order: order(terms, size) })
+    Ok(TreatedTable { treatment, order: order(terms, size), types: ColumnTypes::default() })
 }
 
 fn order(terms: &Terms<'_>, size: u64) -> Option<Order> {

@@ -39,5 +39,5 @@ pub(super) mod spread;
 mod stored;
 pub(super) mod table;
 mod text;
-mod values;
+pub(super) mod values;
 pub(super) mod zone;

@@ -116,7 +116,8 @@ pub(super) fn treat(
     let source = ParquetSource::open(file)?;
     let mut treatment = column_kinds::treat(&ParquetHead::new(&source, job), terms)?;
     read_as_typed(&mut treatment, &source, terms, job)?;
-    Ok(TreatedTable { treatment, order: order_of_release(&source, terms) })
+    let types = values::ColumnTypes::of(source.schema());
+    Ok(TreatedTable { treatment, order: order_of_release(&source, terms), types })
 }
 
 fn read_as_typed(

@@ -27,6 +27,27 @@ use super::zone::{TimeZone, UTC};
 /// Marks the schema of such a table in memory. It is never read from or written to a file.
 const MARK: &str = "medveil:by-value";
 
+/// The types of a table's columns, if it is read by value.
+#[derive(Debug, Default)]
+pub struct ColumnTypes(Option<SchemaRef>);
+
+impl ColumnTypes {
+    pub(super) fn of(schema: &SchemaRef) -> ColumnTypes {
+        ColumnTypes(is_by_value(schema).then(|| Arc::clone(schema)))
+    }
+
+    /// The time that a column holds in place of `time`. A zone lacks the hour that its clocks skip,
+    /// and a duration has whole ticks. `None` for other types, or a text that does not fit.
+    pub fn stored_time(&self, column: usize, time: &str) -> Option<String> {
+        let of = self.0.as_ref()?.fields().get(column)?.data_type();
+        if !matches!(of, DataType::Timestamp(_, Some(_)) | DataType::Duration(_)) {
+            return None;
+        }
+        let stored = write(&StringArray::from(vec![time]), of).ok()?;
+        Some(read(&stored).ok().flatten()?.text(0).to_owned())
+    }
+}
+
 /// The schema of a table that is read by value.
 pub(super) fn schema(fields: Vec<Field>) -> SchemaRef {
     Arc::new(Schema::new_with_metadata(fields, HashMap::from([(MARK.into(), String::new())])))
