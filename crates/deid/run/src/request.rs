@@ -71,6 +71,8 @@ pub struct Settled {
     /// The positions of the part's records in the whole file, counted from 0. Empty if the file is
     /// whole.
     pub positions: Arc<[u64]>,
+    /// The recoded columns, for checking part of a release that has no decisions.
+    pub recoded: Vec<String>,
 }
 
 impl Settled {

@@ -166,7 +166,7 @@ pub struct Openings {
     pub source: Vec<OpenedFile>,
     /// The files of the release, in their order.
     pub output: Vec<OpenedFile>,
-    /// The generalised columns by file, in an answer of Medveil 0.4. Today they are decisions.
+    /// The generalised columns by file, of a release that has no decisions to name them.
     pub generalised: Vec<(String, Vec<String>)>,
     /// The drawn rows of the source, in the order of the draw.
     pub rows: Vec<OpenedRow>,

@@ -265,6 +265,7 @@ fn write_input(
             kinds: schema.kinds(),
             patient: Some(scope.patient.to_owned()),
             positions: positions(records.layout, listed.into()),
+            recoded: Vec::new(),
         };
         input.settled.insert(records.name.clone(), file);
         input.given.insert(records.name.clone(), given);

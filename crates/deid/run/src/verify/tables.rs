@@ -40,6 +40,7 @@ pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
     let is_workbook = matches!(source.packing, Packing::Sheet);
     let searched =
         file.former.iter().flat_map(|former| &former.search).flat_map(|search| &search.columns);
+    let stated = file.request.settled.get(&source.name).map(|settled| settled.recoded.clone());
     let described = TableFile {
         path: &source.name,
         treatment: &treatment,
@@ -57,6 +58,7 @@ pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
         recoded: searched
             .filter(|column| column.level > 0)
             .map(|column| column.column.clone())
+            .chain(stated.unwrap_or_default())
             .collect(),
     };
     let scratch = || tempfile::tempfile_in(file.scratch);

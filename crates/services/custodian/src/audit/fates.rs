@@ -55,10 +55,9 @@ pub(super) fn review(
 
         reviewed.checked.run_again += part.len() as u64;
         let path = Some(schema.path.as_str());
-        let recoded = checker.decisions.map(|all| all.of_file(&schema.path).recoded);
-        let recoded = recoded.unwrap_or_default();
+        let recoded = checker.recoded(&schema.path);
         if !may_be_recoded(&context.plan, schema, &recoded) {
-            reviewed.findings.insert(Finding::new(Verdict::OtherPlan, Fault::Header, path));
+            reviewed.differences.insert(Finding::new(Verdict::OtherPlan, Fault::Header, path));
         }
         // Rows show that a label covers its value, but not that its class is large enough.
         reviewed.unproven.extend(recoded.iter().map(|column| Unproven::new(&schema.path, column)));

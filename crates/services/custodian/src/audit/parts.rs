@@ -68,6 +68,7 @@ impl Checker<'_> {
             kinds: schema.kinds(),
             patient: Some(self.purpose.scope.patient.to_owned()),
             positions: positions(layout, numbers.as_slice().into()),
+            recoded: self.recoded(&schema.path),
         };
         let settled = BTreeMap::from([(schema.path.clone(), settled)]);
 
@@ -87,6 +88,15 @@ impl Checker<'_> {
                 Ok(None)
             }
         }
+    }
+
+    /// The columns of a table that may hold labels. Without decisions, the owner only states them.
+    pub(super) fn recoded(&self, path: &str) -> Vec<String> {
+        if let Some(decisions) = self.decisions {
+            return decisions.of_file(path).recoded;
+        }
+        let stated = self.context.openings.generalised.iter().find(|(name, _)| name == path);
+        stated.map(|(_, columns)| columns.clone()).unwrap_or_default()
     }
 
     /// Writes both sides. The released records are in the order of their places.

@@ -259,7 +259,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 .iter()
                 .map(|output| output.side.file(output_key, &sides.schema))
                 .collect(),
-            generalised: Vec::new(),
+            generalised: if decisions.is_none() { generalised(&receipt) } else { Vec::new() },
             rows,
             made_of,
             links,
@@ -500,6 +500,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let tie = self.tie_in_release(sides, sides.patients.get(file, record))?;
         Ok(OpenedRow { row, raw: sides.source[file].record(record)?, tie, fate })
     }
+}
+
+/// For each table of a release, the columns that a search has generalised.
+fn generalised(receipt: &Receipt) -> Vec<(String, Vec<String>)> {
+    let mut files = Vec::new();
+    for file in &receipt.files {
+        let columns = file.search.iter().flat_map(|search| &search.columns);
+        let coarser = columns.filter(|column| column.level > 0).map(|column| column.column.clone());
+        files.push((file.path.clone(), coarser.collect()));
+    }
+    files
 }
 
 impl Sides {

@@ -103,6 +103,7 @@ fn apply_rules(
         kinds: input.file.kinds(),
         patient: None,
         positions: positions(layout, numbers.into()),
+        recoded: Vec::new(),
     };
     // Criteria cannot read pseudonyms, so the other members are not asked for linked ones.
     let codes = plan.links().then(|| Codes { known: Vec::new(), may_lack: true });

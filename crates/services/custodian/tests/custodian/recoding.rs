@@ -68,6 +68,13 @@ fn means_pass_an_audit_in_both_table_formats() {
 }
 
 #[test]
+fn means_pass_an_audit_without_decisions_before_rules_6() {
+    let (world, request) =
+        cheating_with(MEANS, "visits.csv", 40, |output, _| output.decisions = None);
+    passes(&world, request, &["age"]);
+}
+
+#[test]
 fn recoded_stays_and_diagnoses_pass_an_audit() {
     let (world, request) = cheated(ward(), "visits.csv", |_, _| {});
     passes(&world, request, &["discharge_date", "diagnosis_code", "diagnosis"]);
