@@ -18,15 +18,7 @@ def assert_same(release, single):
     for ours, theirs in zip(release.figures["files"], single.figures["files"]):
         for field in ("path", "rules", "search", "dropped", "patients"):
             assert ours.get(field) == theirs.get(field), field
-    for field in (
-        "input_root",
-        "decisions_root",
-        "linked",
-        "earlier",
-        "known_commitment",
-        "risk",
-        "utility",
-    ):
+    for field in ("input_root", "linked", "earlier", "known_commitment", "risk", "utility"):
         assert release.receipt.get(field) == single.receipt.get(field), field
     for field in ("risk", "utility", "grading", "conclusion"):
         assert release.figures[field] == single.figures[field], field
@@ -34,6 +26,12 @@ def assert_same(release, single):
     ours, theirs = report(release), report(single)
     assert ours["loss"] == theirs["loss"]
     assert [it["warnings"] for it in ours["files"]] == [it["warnings"] for it in theirs["files"]]
+
+
+def assert_same_decisions(release, single):
+    """For two runs at the same place in their studies, since the decisions count the deliveries."""
+    assert_same(release, single)
+    assert release.receipt["decisions_root"] == single.receipt["decisions_root"]
 
 
 def report(release):

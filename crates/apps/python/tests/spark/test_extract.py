@@ -15,7 +15,7 @@ import pyarrow
 import pyarrow.compute
 import pyarrow.csv
 import pytest
-from releases import assert_same, written
+from releases import assert_same, assert_same_decisions, written
 from test_guide import GUIDES, code
 
 DATA = os.environ.get("MEDVEIL_TEST_DATA", "")
@@ -78,7 +78,8 @@ def test_the_guide_releases_five_tables_like_one_machine(spark, tmp_path, monkey
         shutil.copy("hospital.key", folder)
     plan = medveil.Plan("research-cohort")
     assert len(tables) == 5
-    assert_same(made["release"], plan.apply(tables, key="python/hospital.key", study="dm-2026"))
+    single = plan.apply(tables, key="python/hospital.key", study="dm-2026")
+    assert_same_decisions(made["release"], single)
     assert made["found"].figures["min_class"] >= 5
     subprocess.run([command, "verify", "release/receipt.json"], check=True)
     options = "--plan research-cohort --key command/hospital.key --study dm-2026 --out command/out"
@@ -120,7 +121,7 @@ def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, tm
     # Otherwise the second run would only keep the labels of the first.
     shutil.rmtree(f"{key}.studies")
     single = plan.apply(tables, key=key)
-    assert_same(release, single)
+    assert_same_decisions(release, single)
     assert 0 < single.figures["conclusion"]["lower_guess"] <= 0.2
 
     # The woman joins an earlier group, and the child has to wait.
@@ -130,7 +131,7 @@ def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, tm
     shutil.copytree(f"{key}.studies", f"{other_key}.studies")
     second = medveil.spark.deidentify(frames(later), plan, key, out=tmp_path / "second")
     assert second.figures["delivery"]["added"] == second.figures["delivery"]["waiting"] == 1
-    assert_same(second, plan.apply(later, key=other_key))
+    assert_same_decisions(second, plan.apply(later, key=other_key))
     rows = written(second.folder / "visits.parquet").sort_by("patient_id")
     earlier = single.tables["visits"].sort_by("patient_id")
     assert rows.filter(pyarrow.compute.is_in(rows["patient_id"], earlier["patient_id"])) == earlier
@@ -165,7 +166,8 @@ def test_dropped_patients_leave_tables_that_are_written_earlier(frames, key, tmp
     plan = medveil.Plan.from_text(CONSENTING)
     release = medveil.spark.deidentify(frames(tables), plan, key, out=tmp_path / "out")
     assert written(release.folder / "patients.parquet").num_rows == 300
-    assert_same(release, plan.apply(tables, key=key))
+    shutil.rmtree(f"{key}.studies")
+    assert_same_decisions(release, plan.apply(tables, key=key))
 
 
 def numbered(visits):

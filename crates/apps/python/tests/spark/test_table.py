@@ -13,7 +13,7 @@ import pyarrow.parquet
 import pytest
 from pyspark.sql.pandas.types import from_arrow_schema
 from random_tables import PLANS, ZONES, random_table
-from releases import assert_same, report, written
+from releases import assert_same, assert_same_decisions, report, written
 
 # Everything that is only right over the whole table.
 WHOLE = """
@@ -100,7 +100,7 @@ def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, t
     )
 
     table = written(out / "table.parquet")
-    assert_same(release, single)
+    assert_same_decisions(release, single)
     assert release.table.count() == table.num_rows < years.num_rows
     assert any(column["level"] for column in release.receipt["files"][0]["search"]["columns"])
     assert report(release)["loss"] == {"epsilon": 2.0, "delta": 0.0}
@@ -164,7 +164,7 @@ def test_built_in_plans_release_the_records_of_a_single_machine(name, spread, ye
     shutil.rmtree(f"{key}.studies")
     release = medveil.spark.deidentify(spread(*parts), plan, key, study="s", out=out)
     assert single.table.num_rows == 600
-    assert_same(release, single)
+    assert_same_decisions(release, single)
 
 
 def test_columns_are_recognised_once_for_all_partitions(spread, key, tmp_path):
