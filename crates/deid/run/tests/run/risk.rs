@@ -10,7 +10,7 @@ use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::receipt::Receipt;
-use medveil_deid_core::study::{Handover, MasterKey, Study};
+use medveil_deid_core::study::{Handover, Study};
 use medveil_report::{Conclusion, NextStep, Verdict};
 use medveil_schema::{KnownAs, Schema};
 

@@ -5,7 +5,6 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_decisions::FILE_NAME;
 use medveil_deid_core::study::MasterKey;
-use medveil_errors::Coded as _;
 use medveil_run::{RawData, Verification, verify};
 
 use super::tables::{RESULTS, export};

@@ -8,7 +8,6 @@ use medveil_checker::Fault;
 use medveil_decisions::{Decision, Withheld};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::spans::Span;
-use medveil_errors::Coded;
 use medveil_run::verify;
 
 use super::{Case, Forgery};
