@@ -82,8 +82,14 @@ pub(super) fn check(
     let study = crate::decisions::with_shared_shifts(&study, decisions)?;
     let request = &Request { study: &study, ..*request };
     let proof = pipeline::read(request, &mut sources, scratch.path(), job, |request, sources| {
-        check_sources(request, sources, checked, scratch.path(), job)
+        let mut checks = Verification::default();
+        let notes = receipt.files.iter().filter(|file| is_named_after_patient(file, plan));
+        check_inputs(receipt, notes, sources, &study, job, &mut checks)?;
+        let are_same = checks.holds();
+        result.checks.append(&mut checks.checks);
+        are_same.then(|| check_sources(request, sources, checked, scratch.path(), job)).transpose()
     })?;
+    let Some(proof) = proof else { return Ok(()) };
     report(receipt, &proof, result);
     result.proof = Some(proof);
     Ok(())
@@ -105,7 +111,8 @@ fn find_inputs(
             search::take_probed(request, &mut sources, job)?;
         }
         let mut checks = Verification::default();
-        check_inputs(receipt, &sources.files, study, job, &mut checks)?;
+        let files = receipt.files.iter().filter(|file| !is_named_after_patient(file, plan));
+        check_inputs(receipt, files, &sources.files, study, job, &mut checks)?;
         Ok::<_, DatasetError>((sources, checks))
     };
 
@@ -121,15 +128,22 @@ fn find_inputs(
     Ok(are_same.then_some(sources))
 }
 
-fn check_inputs(
+/// Whether a file lies under its patient's pseudonym. A merge may change that, so its source is
+/// found only once the patients of all files are linked.
+fn is_named_after_patient(file: &FileReceipt, plan: &Plan) -> bool {
+    plan.notes.is_some() && Format::described(&file.format) == Some(Format::Text)
+}
+
+fn check_inputs<'a>(
     receipt: &Receipt,
+    files: impl Iterator<Item = &'a FileReceipt>,
     sources: &[Source],
     study: &Study,
     job: &Job<'_>,
     result: &mut Verification,
 ) -> Result<(), DatasetError> {
     let sources: BTreeMap<_, _> = sources.iter().map(|source| (&*source.name, source)).collect();
-    for file in &receipt.files {
+    for file in files {
         let differences = match sources.get(&*file.path).or(sources.get(unmoved(file))) {
             Some(source) => input_differences(receipt, file, source, study, job)?,
             None => vec![message!(
