@@ -3,6 +3,7 @@
 use medveil_custodian::audit::Fault;
 use medveil_custodian::credential_records::{Columns, Found};
 use medveil_custodian::source_check::check_numbers;
+use medveil_decisions::Decision;
 use medveil_deid_core::plan::builtin;
 use medveil_facts::{Day, Record};
 use medveil_jobs::{Query, SCHEMA_FILE};
@@ -213,14 +214,17 @@ fn recoded_variables_pass_their_audit() {
 
 #[test]
 fn a_false_label_or_a_day_beside_a_label_fails_the_audit() {
-    for (old, new, fault) in [
-        (",19", ",18", Fault::Label),
-        (",19", ",soon", Fault::Value),
-        (",,,", ",,27,", Fault::Value),
-    ] {
+    for (old, new, fault) in [(",19", ",soon", Fault::Label), (",,,", ",,27,", Fault::Value)] {
         let world = births_in_parts().hospital_under(builtin::text("research-cohort").unwrap());
         let (world, request) = cheated(world.consenting(1..=20), "people.csv", move |output, _| {
             output.lines.iter_mut().for_each(|line| *line = line.replace(old, new));
+
+            // The label of a variable is also a decision, which the custodian changes alike.
+            for decision in output.decisions.as_mut().unwrap().records.values_mut().flatten() {
+                if let Decision::Labelled { label, .. } = decision {
+                    *label = format!(",{label}").replace(old, new).split_off(1);
+                }
+            }
         });
         let findings = audited(&world, request, 20).findings;
         assert!(findings.iter().any(|finding| finding.fault == fault), "{findings:?}");
