@@ -95,8 +95,8 @@ fn print(result: &Verification, console: &Console) -> Result<(), Failure> {
             "发布包与回执一致。数据方可加上 --raw 和 --key，证明其生成过程。",
         ),
     };
-    console.paragraph(count + meaning, 0)?;
-    result.values().map_or(Ok(()), |values| console.paragraph(describe(values, console), 0))
+    let values = result.values().map(|values| describe(values, console)).unwrap_or_default();
+    console.paragraph(count + meaning + &values, 0)
 }
 
 /// Says how many values are proved, and what is known of the others.
@@ -104,7 +104,7 @@ fn describe(values: ValueCounts, console: &Console) -> String {
     let ValueCounts { proved, stated, unproved, contradicted } = values;
     let all = proved + stated + unproved + contradicted;
     let mut text = console.say(
-        format!("{proved} of {all} values are proved."),
+        format!(" {proved} of {all} values are proved."),
         format!("{all} 个取值中有 {proved} 个已证明。"),
     );
     if stated > 0 {

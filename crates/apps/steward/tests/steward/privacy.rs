@@ -66,7 +66,7 @@ fn the_built_in_plans_release_a_hospital_of_a_thousand_and_verify() {
     ];
     let said = home.run(&args);
     assert_eq!(said.code, Some(1));
-    assert!(said.stdout.contains("FAILED  visits.csv: the recoding"), "{}", said.stdout);
+    assert!(said.stdout.contains("its authentication code is invalid"), "{}", said.stdout);
     // The page explains the reason in both languages.
     let page = home.text("gbt-37964-controlled-visits.csv/report.html");
     assert!(

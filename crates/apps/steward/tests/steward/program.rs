@@ -7,7 +7,7 @@ fn the_quickstart_verifies_a_release_and_names_its_report() {
     let home = Home::new();
     home.write("medveil-quickstart", "taken");
     let said = home.ok(&["quickstart"]);
-    assert!(said.stdout.contains("The release is exactly"), "{}", said.all());
+    assert!(said.stdout.contains("The release follows from"), "{}", said.all());
     assert!(said.stdout.contains("in the release") && said.stdout.contains("male"));
     assert_eq!(said.all().matches("only under a contract").count(), 1);
     assert!(said.all().lines().count() <= 23, "{}", said.all());

@@ -201,5 +201,5 @@ fn an_older_release_is_proved_as_far_as_its_receipt_allows() {
     let (receipt, raw) = (format!("{old}/release/receipt.json"), format!("{old}/raw"));
     home.ok(&["verify", &receipt]);
     let said = home.ok(&["verify", &receipt, "--raw", &raw, "--key", "old.key"]);
-    assert!(said.all().contains("306 of 306 values are proved"), "{}", said.all());
+    assert!(said.all().contains("306 of 306"), "{}", said.all());
 }

@@ -8,6 +8,7 @@ use std::path::Path;
 use medveil_checker::{Contradiction, Fault, Proof, Scope};
 use medveil_decisions::{Decisions, FILE_NAME};
 use medveil_deid_core::detect::Language;
+use medveil_deid_core::hierarchy::{BuildError, HierarchySpec};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
@@ -47,6 +48,7 @@ pub(super) fn check(
     result: &mut Verification,
 ) -> Result<(), DatasetError> {
     let AuthenticRelease { receipt, plan, folder } = release;
+    require_hierarchies(plan, raw.folder)?;
     let (study, knows_withdrawals) = study_record::for_check(study, receipt, raw.key);
     result.lacks_withdrawals = !knows_withdrawals;
     let request = &Request {
@@ -92,6 +94,23 @@ pub(super) fn check(
     let Some(proof) = proof else { return Ok(()) };
     report(receipt, &proof, result);
     result.proof = Some(proof);
+    Ok(())
+}
+
+/// Without its hierarchy, each honest label would look false.
+fn require_hierarchies(plan: &Plan, folder: Option<&Path>) -> Result<(), DatasetError> {
+    let hierarchies = plan.privacy.iter().flat_map(|privacy| &privacy.hierarchies);
+    for (column, spec) in hierarchies.filter(|(_, spec)| matches!(spec, HierarchySpec::File(_))) {
+        if let Err(error @ (BuildError::NoFiles | BuildError::File(_))) = spec.build(&[], folder) {
+            let cause = error.to_message();
+            let reason = message!(
+                cause,
+                "{cause}; or name the plan's folder with `--hierarchies`",
+                "{cause}；或用 `--hierarchies` 指定方案所在的文件夹"
+            );
+            return Err(DatasetError::Unusable { file: column.clone(), reason });
+        }
+    }
     Ok(())
 }
 

@@ -233,7 +233,7 @@ impl Labelling {
                 && !problem.returning.has_label(attribute, patient as u32)
         };
         self.is_refined |= problem.attributes.iter().any(is_new);
-        ClassMember { is_corrected: before.is_corrected || changes > 0, ..member }
+        ClassMember { is_corrected: may_have_changed(problem, patient), ..member }
     }
 }
 
@@ -349,6 +349,16 @@ fn new_group(
     let labels = attributes.filter(|(attribute, _)| attribute.of_patient);
     let labels = labels.map(|(_, recoded)| &*recoded.labels[recoded.items[patient] as usize].0);
     labels.fold(both(SEED, intake.into()), push)
+}
+
+/// Whether a returning patient's source may differ from the one that got its labels. Labels that
+/// were read from a release come without digests, so nothing is known of their source.
+pub(super) fn may_have_changed(problem: &RecodingProblem<'_>, patient: usize) -> bool {
+    let Some((before, _)) = problem.returning.entry(patient) else { return false };
+    let mut slots = before.digests.into_iter().zip(digests(problem, patient as u32));
+    before.is_corrected
+        || before.digests == ValueDigests::default()
+        || slots.any(|(before, now)| before != 0 && now != 0 && before != now)
 }
 
 fn digests(problem: &RecodingProblem<'_>, patient: u32) -> ValueDigests {

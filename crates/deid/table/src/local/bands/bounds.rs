@@ -17,6 +17,7 @@ use super::life::ADULT_REACH;
 use super::ruler::Ruler;
 use crate::local::attributes::Attribute;
 use crate::local::finish::LabelledTable;
+use crate::local::frozen::may_have_changed;
 use crate::local::labels::UNCHANGED;
 use crate::local::observe::Role;
 use crate::local::solve::RecodingProblem;
@@ -154,7 +155,7 @@ fn value_behind(
     }
     let reach = banding.width.map_or(ADULT_REACH, |width| width / 2);
     let is_far = (ruler.year(label) - ruler.year(value.tolerance.value)).abs() > reach;
-    let is_outdated = banding.is_bounded && is_far && problem.returning.class(patient).is_some();
+    let is_outdated = banding.is_bounded && is_far && may_have_changed(problem, patient);
     (!is_outdated).then_some(value)
 }
 
