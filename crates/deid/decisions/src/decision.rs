@@ -40,8 +40,8 @@ pub enum Decision {
     /// A version that extracts something else can neither prove nor contradict its values.
     Extracted(u64),
     /// Whose date shift a patient has kept from an earlier delivery. Such entries stand under the
-    /// path [`SHARED_SHIFTS`], and are numbered by the fingerprints of their patients.
-    ShiftOwner(String),
+    /// path [`SHARED_SHIFTS`], and name their patients by fingerprints.
+    ShiftOwner { patient: u64, owner: String },
 }
 
 /// The reason why a record is not released.

@@ -50,9 +50,9 @@ pub(super) fn recorder(
 /// source alone does not tell whose shift each patient has.
 fn add_shared_shifts(recorder: &Recorder, study: &Study) {
     let owners = study.extract().and_then(|extract| extract.index().shift_owners());
-    for (patient, owner) in owners.into_iter().flat_map(|owners| owners.iter()) {
-        let decisions = vec![Decision::ShiftOwner(owner.to_owned())];
-        recorder.add(SHARED_SHIFTS, &[RecordDecisions { record: patient, decisions }]);
+    for (record, (patient, owner)) in (0..).zip(owners.into_iter().flat_map(|all| all.iter())) {
+        let decisions = vec![Decision::ShiftOwner { patient, owner: owner.to_owned() }];
+        recorder.add(SHARED_SHIFTS, &[RecordDecisions { record, decisions }]);
     }
     recorder.end_file(SHARED_SHIFTS, &FileDecisions::default());
 }
@@ -71,7 +71,7 @@ pub(super) fn with_shared_shifts(
             reason: error.to_message(),
         })?;
     let owners = entries.into_iter().filter_map(|mut entry| match entry.decisions.pop() {
-        Some(Decision::ShiftOwner(owner)) => Some((entry.record, owner)),
+        Some(Decision::ShiftOwner { patient, owner }) => Some((patient, owner)),
         _ => None,
     });
     let register = Register { shifts: owners.collect(), ..Register::default() };
