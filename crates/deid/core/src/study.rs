@@ -464,7 +464,7 @@ impl Study {
         Prf::new(self.suite, &self.subkey(purpose))
     }
 
-    /// Replaces the key of the run's decisions. An auditor learns the study's key, but not this one.
+    /// Replaces the key of the run's decisions. An auditor learns only the study's key.
     #[must_use]
     pub fn with_private_key(self, key: [u8; 32]) -> Self {
         Study { private_key: Some(Zeroizing::new(key)), ..self }

@@ -149,4 +149,12 @@ impl Decision {
             _ => None,
         })
     }
+
+    /// Whether a record's decisions empty the values at a place.
+    pub fn empties(decisions: &[Decision], name: &str) -> bool {
+        decisions.iter().any(|decision| match decision {
+            Decision::Emptied { place, .. } => place == name,
+            _ => false,
+        })
+    }
 }

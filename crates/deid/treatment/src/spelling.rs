@@ -45,8 +45,8 @@ struct ColumnReading {
 const SAMPLE: usize = 4096;
 
 impl TableSpelling {
-    /// Detects the writing of a table from the first cells of its `columns`. `declared` is the user's
-    /// statement about its dates.
+    /// Detects the writing of a table from the first cells of its `columns`. `declared` is the
+    /// user's statement about its dates.
     pub fn of<'a>(
         columns: impl Iterator<Item: Iterator<Item = &'a str>>,
         delimiter: u8,

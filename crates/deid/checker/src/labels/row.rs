@@ -100,7 +100,7 @@ impl<'a> RowLabels<'a> {
         self.columns[at].is_some()
     }
 
-    /// Whether a column's label is a trait of the patient, which an earlier delivery may have fixed.
+    /// Whether a column's label is a patient's trait, which an earlier delivery may have fixed.
     pub(crate) fn is_attribute(&self, at: usize) -> bool {
         self.columns[at].as_ref().is_some_and(|column| column.part == Part::Attribute)
     }

@@ -34,6 +34,8 @@ pub(crate) struct Variable<'a> {
     bands: Bands<'a>,
     /// Whether a class may be released as a number or a date within it.
     has_means: bool,
+    /// Whether its release has decisions, and so a band for each such number or date.
+    is_recorded: bool,
     day: Date,
 }
 
@@ -79,6 +81,7 @@ impl<'a> Variable<'a> {
             folder: terms.folder,
             bands: Bands::new(terms.run().into_iter().flat_map(|run| &run.bands).filter(is_own)),
             has_means: terms.plan.recodes_locally(),
+            is_recorded: terms.is_recorded(),
             day: terms.study.day(),
         }
     }
@@ -159,7 +162,7 @@ impl<'a> Variable<'a> {
             }
         }
 
-        // Without bands, as in a release without decisions, only the type of a mean is known.
+        // A release without decisions has no bands, so only the type of a mean is known.
         let are_dates = [Order::Undeclared, Order::DayFirst, Order::MonthFirst]
             .into_iter()
             .any(|order| days(value, order).and(days(label, order)).is_some());
@@ -180,7 +183,7 @@ impl<'a> Variable<'a> {
         let is_number = ranges.is_some_and(|(label, value)| {
             label[0] == label[1] || label[0] <= value[1] && value[0] <= label[1]
         });
-        self.bands.is_empty() && is_quantity && (is_number || are_dates) && !is_untruncated
+        !self.is_recorded && is_quantity && (is_number || are_dates) && !is_untruncated
     }
 }
 

@@ -1,4 +1,4 @@
-//! Checks the records of FHIR, HL7 v2, DICOM and notes, which their readers give as trees of fields.
+//! Checks the records of FHIR, HL7 v2, DICOM and notes, which readers give as trees of fields.
 //!
 //! | module | job |
 //! |---|---|
@@ -236,8 +236,7 @@ impl RecordCheck<'_> {
         for at in fields.source.values().filter(|at| outcomes[*at] == Outcome::Emptied) {
             let field = fields.source.field(at);
             let name = reader.name(field.place);
-            let explains = |decision: &Decision| matches!(decision, Decision::Emptied { place, .. } if place == name);
-            match field.duty == Duty::Remove || decisions.iter().any(explains) {
+            match field.duty == Duty::Remove || Decision::empties(decisions, name) {
                 true => proof.proved += 1,
                 false => proof.judge(site(field), Err(Fault::Missing)),
             }

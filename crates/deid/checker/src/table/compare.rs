@@ -318,7 +318,7 @@ impl Table<'_> {
         }
     }
 
-    /// Whether a released row can be this derived one, by the cells that every version writes alike.
+    /// Whether a released row can be this derived one, by the cells that all versions share.
     fn is_same_record<'r>(&self, written: &[&str], shown: &dyn Fn(usize) -> &'r str) -> bool {
         self.layout.columns.iter().filter(|column| column.is_written).all(
             |ColumnLayout { at, .. }| {

@@ -249,7 +249,7 @@ impl<'a> Block<'a> {
                 Ok(cleaned) if cleaned == cell.value.0 => {}
                 Ok(cleaned) => block.columns[at].set(row, &cleaned),
                 // A text that is emptied as a whole needs no spans.
-                Err(_) if self.is_emptied(row, at) => {}
+                Err(_) if Decision::empties(&self.decisions[row], self.name(at)) => {}
                 Err(fault) => findings.proof.judge(self.site(row, at), Err(fault)),
             }
         }
@@ -377,11 +377,6 @@ impl<'a> Block<'a> {
             Decision::CleanedCell { place, passes } if *place == self.name(at) => &passes[..],
             _ => &[],
         })
-    }
-
-    fn is_emptied(&self, row: usize, at: usize) -> bool {
-        let empties = |decision: &Decision| matches!(decision, Decision::Emptied { place, .. } if *place == self.name(at));
-        self.decisions[row].iter().any(empties)
     }
 
     fn cell<'c>(&self, value: &'c str, subject: Option<&'c str>, row: usize) -> Cell<'c>

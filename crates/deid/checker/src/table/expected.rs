@@ -74,7 +74,10 @@ impl Layout {
                 has_raw,
             })
         };
-        let is_text = |at: &usize| matches!(&table.columns[*at].fate, Fate::Apply { transform, .. } if transform.asks_who());
+        let is_text = |at: &usize| match &table.columns[*at].fate {
+            Fate::Apply { transform, .. } => transform.asks_who(),
+            Fate::Keep | Fate::Drop => false,
+        };
         let names = table.columns.iter().map(|column| column.finding.name.clone());
         Layout {
             columns: (0..table.columns.len()).filter_map(column).collect(),

@@ -175,6 +175,9 @@ fn a_band_that_lacks_its_values_is_found() {
     let births = variables.find(|variable| variable.name == "birth_date").unwrap();
     births.bands.iter_mut().for_each(|band| band.high.clone_from(&band.low));
     assert!(forgery.faults().contains(&Fault::Label));
+
+    forgery.run.bands.clear();
+    assert!(forgery.faults().contains(&Fault::Label));
 }
 
 #[test]
