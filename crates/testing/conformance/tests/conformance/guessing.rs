@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use crate::architecture::sources;
 
 /// The crates that read a dictionary.
-const LATER_STAGES: [&str; 8] = [
+const LATER_STAGES: [&str; 10] = [
+    "deid/treatment",
+    "deid/checker",
     "deid/table",
     "deid/risk",
     "deid/report",
@@ -52,15 +54,17 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ("services/custodian/src/care/cells.rs", "announced", SCREENS),
     ("services/custodian/src/care/masking.rs", "announced", SCREENS),
     ("analysis/omop/src/mapper/codes.rs", "announced", SCREENS),
-    ("deid/table/src/modelled/answers.rs", "announced", SCREENS),
-    ("deid/table/src/modelled/screen.rs", "announced", SCREENS),
+    ("deid/table/src/answers.rs", "announced", SCREENS),
+    ("deid/table/src/screen.rs", "announced", SCREENS),
     ("deid/table/src/watch.rs", "names_values holds_values", "warns of identifiers in cells"),
     ("deid/table/src/column_kinds.rs", "detect_first", BINDS),
     ("deid/table/src/lib.rs", "subject_of", "exports it for the files of this list"),
     ("deid/table/src/sample.rs", "TableScanner", "tries a rule on a few values"),
-    ("deid/table/src/bind.rs", "subject_of find_subject for_header", NO_MODEL),
+    ("deid/treatment/src/lib.rs", "subject_of find_subject", "exports them"),
+    ("deid/treatment/src/table.rs", "subject_of find_subject", NO_MODEL),
+    ("deid/checker/src/labels/row.rs", "for_header", NO_MODEL),
+    ("deid/table/src/bind.rs", "for_header", NO_MODEL),
     ("deid/table/src/local/observe.rs", "for_header", NO_MODEL),
-    ("deid/table/src/local/check.rs", "for_header", NO_MODEL),
     ("deid/run/src/identity/tables.rs", "subject_of for_header", NO_MODEL),
     ("deid/run/src/study_record/plain_keys.rs", "subject_of", "continues studies without a schema"),
     ("deid/run/src/losses/names.rs", "TableScanner", "judges a lost table that has no entry"),
