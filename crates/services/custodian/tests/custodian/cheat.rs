@@ -141,6 +141,9 @@ pub fn cheated(
     cheated_as(None, world, name, cheat)
 }
 
+/// The root, the number of records and the commitment that a cheat posts.
+type PostedFigures = (Digest, u64, Option<Digest>);
+
 /// The same, but the release names another engine, if one is given.
 pub fn cheated_as(
     engine: Option<&'static str>,
@@ -150,7 +153,7 @@ pub fn cheated_as(
 ) -> (World, RequestId) {
     let request = world.granted();
     let folder = world.release_folder(request, 1);
-    let posted: Rc<RefCell<Option<(Digest, u64, Option<Digest>)>>> = Rc::default();
+    let posted: Rc<RefCell<Option<PostedFigures>>> = Rc::default();
     let committed = Committed::new(&world, request);
     let (private, made) = (folder.with_file_name("1.private.json"), posted.clone());
     let hook = move |point| {

@@ -254,13 +254,16 @@ fn no_reason_excuses_the_withholding_of_an_unwelcome_result() {
     }
 }
 
+/// Changes the entries of a released Bundle.
+type Cheat = fn(&mut Vec<Value>);
+
 #[test]
 fn entries_of_a_bundle_neither_go_nor_swap_their_values_unnoticed() {
     let resources = [patient(1), patient(2), result(1), result(2)];
     let entries = resources.map(|resource| json!({ "resource": resource }));
     let bundle = json!({ "resourceType": "Bundle", "type": "collection", "entry": entries });
     let case = Case::new(plan("hipaa-limited-data-set"), &[("Bundle.ndjson", lines([bundle]))]);
-    let cheats: [(fn(&mut Vec<Value>), Fault); 3] = [
+    let cheats: [(Cheat, Fault); 3] = [
         (|entries| _ = entries.pop(), Fault::Missing),
         (|entries| entries.push(entries[3].clone()), Fault::AddedValue),
         (
