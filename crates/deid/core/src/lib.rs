@@ -15,7 +15,6 @@
 //! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
 //! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
 //! | [`account`] | what finally became of the values of each variable |
-//! | [`content`] | counts of the results, concepts and texts that a release lacks |
 //! | [`receipt`], [`merkle`], [`spans`] | the proof that binds input, plan and output |
 
 #[macro_use]
@@ -27,7 +26,6 @@ pub mod as_json;
 pub mod assess;
 pub mod codes;
 pub mod confirmation;
-pub mod content;
 pub mod csv;
 pub mod delivery;
 pub mod detect;

@@ -15,6 +15,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::Record;
 use sha2::{Digest, Sha256};
 
+use crate::content::ContentKind;
 use crate::decision::{Decision, Withheld};
 
 /// Reads the records of one format under a plan. Each thread has its own.
@@ -199,6 +200,8 @@ pub struct Fields {
     nodes: Vec<Node>,
     text: String,
     patients: Vec<String>,
+    /// The items of medical content, each with the index of its first field.
+    content: Vec<(usize, ContentKind)>,
 }
 
 /// The fields of a record on both sides. A withheld record has none on the second.
@@ -264,6 +267,24 @@ impl Fields {
     /// Takes back the fields from this index on. No open group may be among them.
     pub fn truncate(&mut self, length: usize) {
         self.nodes.truncate(length);
+        while self.content.pop_if(|(first, _)| *first >= length).is_some() {}
+    }
+
+    /// States that the fields from this index on are one item of content, if there are any.
+    #[inline]
+    pub fn add_content(&mut self, kind: ContentKind, first: usize) {
+        if first < self.nodes.len() {
+            self.content.push((first, kind));
+        }
+    }
+
+    /// Forgets the content of the fields that stay behind on purpose, since that is no loss.
+    pub fn forget_content(&mut self, stays_behind: impl Fn(usize) -> bool) {
+        self.content.retain(|(first, _)| !stays_behind(*first));
+    }
+
+    pub(crate) fn content(&self) -> impl Iterator<Item = ContentKind> {
+        self.content.iter().map(|(_, kind)| *kind)
     }
 
     /// Adds the canonical id of a patient, and returns its number.
@@ -353,5 +374,6 @@ impl Fields {
         self.nodes.clear();
         self.text.clear();
         self.patients.clear();
+        self.content.clear();
     }
 }

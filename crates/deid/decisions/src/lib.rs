@@ -21,10 +21,12 @@
 //! | `decision` | what can be decided |
 //! | [`fields`] | the records of FHIR, HL7 v2, DICOM and notes in one form |
 //! | `comparison`, `visitor` | what became of each field; the counts and decisions that follow |
+//! | `content` | the results, concepts, texts and attachments that a release lacks |
 //! | `entry`, `recorder`, `stored` | the file: its entries, writing it, reading it |
 //! | `tree`, `opening` | the root over the entries; showing some of them to an auditor |
 
 mod comparison;
+mod content;
 mod decision;
 mod entry;
 pub mod fields;
@@ -35,6 +37,7 @@ mod tree;
 mod visitor;
 
 pub use self::comparison::Comparison;
+pub use self::content::{ContentKind, ContentTally};
 pub use self::decision::{
     Band, Decision, Emptied, FileDecisions, RecordDecisions, Rectangle, RunDecisions,
     SHARED_SHIFTS, VariableBands, Withheld,

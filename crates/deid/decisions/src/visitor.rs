@@ -9,6 +9,7 @@ use medveil_deid_core::job::Counts;
 use medveil_deid_core::study::Record;
 
 use crate::comparison::Comparison;
+use crate::content::ContentTally;
 use crate::decision::{Decision, Emptied, FileDecisions, RecordDecisions, Withheld};
 use crate::fields::{Duty, Field, FieldPair, FieldReader, Malformed, RecordPair, Role};
 use crate::recorder::Recorder;
@@ -26,6 +27,7 @@ pub struct Visitor<'a> {
 #[derive(Default)]
 pub struct Visited {
     counts: RuleCounts,
+    content: ContentTally,
     records: Vec<RecordDecisions>,
 }
 
@@ -42,6 +44,7 @@ pub struct FileAccount<'a> {
     path: &'a str,
     rules: VisitRules,
     counts: RuleCounts,
+    content: ContentTally,
 }
 
 /// What every visitor of a run must know of it.
@@ -56,7 +59,8 @@ pub(crate) type IsCorrected = dyn Fn(&str) -> bool + Send + Sync;
 
 impl<'a> FileAccount<'a> {
     pub fn new(recorder: &'a Recorder, path: &'a str) -> Self {
-        FileAccount { recorder, path, rules: recorder.visit_rules(), counts: RuleCounts::default() }
+        let (counts, content) = Default::default();
+        FileAccount { recorder, path, rules: recorder.visit_rules(), counts, content }
     }
 
     /// Makes the visitors of this file, on any thread.
@@ -75,7 +79,13 @@ impl<'a> FileAccount<'a> {
 
     pub fn add(&mut self, visited: Visited) {
         self.counts.add(&visited.counts);
+        self.content.add(&visited.content);
         self.recorder.add(self.path, &visited.records);
+    }
+
+    /// The medicine of the records so far.
+    pub fn content(&self) -> &ContentTally {
+        &self.content
     }
 
     pub fn finish(self) -> RuleCounts {
@@ -99,6 +109,7 @@ impl Visitor<'_> {
         self.fields.read(&mut *self.reader, pair)?;
         let outcomes = self.comparison.compare(&self.fields);
         self.visited.counts.count(&self.fields, outcomes);
+        self.visited.content.count(&self.fields);
 
         // One decision covers all values that a place has lost.
         let fields = &self.fields.source;
@@ -131,6 +142,10 @@ impl Visitor<'_> {
         let mut decisions = vec![Decision::Withheld(reason)];
         if self.fields.read(&mut *self.reader, RecordPair { source, released: None }).is_ok() {
             self.visited.counts.count(&self.fields, self.comparison.compare(&self.fields));
+            // For any other reason it stays on purpose, so its content is no loss.
+            if reason == Withheld::Unusable {
+                self.visited.content.count(&self.fields);
+            }
             if self.reader.is_extracted() {
                 decisions.push(Decision::Extracted(self.fields.source.fingerprint()));
             }

@@ -1,13 +1,12 @@
-//! Accounts for the medicine in a record.
+//! Guards the meaning of a record.
 //!
-//! The walk notes each result, concept, text and modifier. Once the rules have been applied, a
-//! resource that would say something else than its source is withheld, and all losses are counted.
+//! The walk notes each text, modifier and unknown element. Once the rules have been applied, a
+//! resource that would say something else than its source is withheld, and the causes are counted.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use medveil_decisions::Withheld;
-use medveil_deid_core::content::{ContentKind, ContentTally};
+use medveil_decisions::{ContentKind, Withheld};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::plan::Plan;
@@ -84,6 +83,17 @@ impl Content {
         }
     }
 
+    /// The sort of medicine that it is counted as.
+    pub(crate) fn kind(self) -> Option<ContentKind> {
+        match self {
+            Content::Result => Some(ContentKind::Result),
+            Content::Concept => Some(ContentKind::Concept),
+            Content::Text => Some(ContentKind::Text),
+            Content::Document => Some(ContentKind::Attachment),
+            _ => None,
+        }
+    }
+
     /// Whether a rule that keeps it keeps only values without an identifier.
     #[inline]
     pub(crate) fn is_screened(self) -> bool {
@@ -92,10 +102,9 @@ impl Content {
     }
 }
 
-/// The content of the records of a run.
+/// The causes of a run's losses that its records do not show.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ContentCounts {
-    pub medicine: ContentTally,
     pub extensions: LostExtensions,
     /// Images and embedded objects in attachments that were released as text.
     pub omitted_objects: u64,
@@ -113,7 +122,6 @@ pub struct ContentCounts {
 
 impl ContentCounts {
     pub(crate) fn add(&mut self, other: &ContentCounts) {
-        self.medicine.add(&other.medicine);
         self.extensions.add(&other.extensions);
         self.omitted_objects += other.omitted_objects;
         self.hidden_texts += other.hidden_texts;
@@ -197,8 +205,8 @@ impl Review {
 }
 
 impl Splicer<'_> {
-    /// Withholds the resources that have lost their meaning, and counts the content. Returns
-    /// `false` if the whole record is withheld.
+    /// Withholds the resources that have lost their meaning, and counts the causes of losses.
+    /// Returns `false` if the whole record is withheld.
     pub(crate) fn account(&mut self) -> bool {
         let items = std::mem::take(&mut self.work.review.items);
         let mut counts = std::mem::take(&mut self.work.review.counts);
@@ -209,23 +217,13 @@ impl Splicer<'_> {
             if !is_withheld && self.is_removed(self.tape.resources[item.resource as usize].entry) {
                 continue;
             }
-            let is_lost = is_withheld || self.is_removed(item.entry);
-            let kind = match item.content {
-                Content::Result => ContentKind::Result,
-                Content::Concept => ContentKind::Concept,
-                Content::Text => ContentKind::Text,
-                Content::Document => ContentKind::Attachment,
-                Content::Extensions => {
-                    self.count_extensions(item.entry, &mut counts.extensions);
-                    continue;
+            match item.content {
+                Content::Extensions => self.count_extensions(item.entry, &mut counts.extensions),
+                Content::Unknown if !is_withheld && self.is_removed(item.entry) => {
+                    counts.unknown_elements += 1;
                 }
-                Content::Unknown => {
-                    counts.unknown_elements += u64::from(is_lost && !is_withheld);
-                    continue;
-                }
-                _ => continue,
-            };
-            counts.medicine.count(kind, is_lost);
+                _ => {}
+            }
         }
 
         let review = &mut self.work.review;

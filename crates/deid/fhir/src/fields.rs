@@ -166,7 +166,7 @@ impl<'a> FhirFields<'a> {
         let unselected =
             Filter::unselected(&self.rules.filters, text, &mut self.filters).unwrap_or_default();
 
-        let resources = &self.notes.resources;
+        let (resources, mut is_dropped) = (&self.notes.resources, Vec::new());
         for (resource, group) in (0..).zip(&self.notes.groups) {
             let patient = self.memory.patients.find_enrolled(text, resources, resource);
             let offset = resources.get(resource).at as u32;
@@ -175,8 +175,11 @@ impl<'a> FhirFields<'a> {
             {
                 self.is_dropped |= resource == 0;
                 remove(fields, fields.extent(*group));
+                is_dropped.resize(fields.len(), false);
+                is_dropped[fields.extent(*group)].fill(true);
             }
         }
+        fields.forget_content(|at| is_dropped.get(at) == Some(&true));
     }
 
     fn remove_repeated_traits(&self, fields: &mut Fields) {

@@ -7,10 +7,8 @@
 
 use std::cell::OnceCell;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use medveil_decisions::Withheld;
-use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::plan::{Invalid, Plan};
 use medveil_deid_core::refusers::Refusers;
@@ -62,7 +60,6 @@ pub struct Executor {
     letters: Option<Letters>,
     /// The fields in which a released message kept an identifier.
     pub(crate) kept: AtomicU32,
-    content: Mutex<ContentTally>,
 }
 
 /// The working memory of one thread.
@@ -82,7 +79,6 @@ pub struct Scratch {
     harmless: Vec<u64>,
     pub(crate) notices: Notices,
     pub(crate) flat: Flattener,
-    content: ContentTally,
 }
 
 impl Scratch {
@@ -114,7 +110,6 @@ impl Executor {
         let rules = Rules::new(plan, study, false)?;
         Ok(Executor {
             kept: AtomicU32::new(0),
-            content: Mutex::default(),
             invalid: plan.head.invalid,
             recoder: None,
             labeller: None,
@@ -143,15 +138,6 @@ impl Executor {
     /// The kept fields in which a repeated identifier was pseudonymised since the last call.
     pub fn take_repeats(&self) -> Vec<Place> {
         self.repeats.iter().flat_map(Repeats::take_fields).collect()
-    }
-
-    /// The medicine of the files that were released since the last call.
-    pub fn take_content(&self) -> ContentTally {
-        std::mem::take(&mut self.content.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    pub(crate) fn add_content(&self, scratch: &Scratch) {
-        self.content.lock().unwrap_or_else(PoisonError::into_inner).add(&scratch.content);
     }
 
     /// Sets the function that recodes each patient's attributes after the rules. While it is set,
@@ -205,7 +191,7 @@ impl Executor {
         scratch: &mut Scratch,
         out: &mut Vec<u8>,
     ) -> Result<Option<Withheld>, MessageError> {
-        let (start, content) = (out.len(), scratch.content);
+        let start = out.len();
         let mut lines = std::mem::take(&mut scratch.lines);
         let done =
             Message::open(bytes, self.letters, &mut lines).map_err(|(at, fault)| (at, None, fault));
@@ -215,8 +201,6 @@ impl Executor {
             Ok(None) => Ok(None),
             Ok(reason) => {
                 out.truncate(start);
-                // It stays behind on purpose, so its content is no loss.
-                scratch.content = content;
                 Ok(reason)
             }
             Err((at, place, fault)) => {

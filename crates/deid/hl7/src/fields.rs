@@ -13,6 +13,7 @@
 //! |---|---|
 //! | `segments`, `listing`, `values` | pairs the segments; lists their fields; splits a field |
 //! | `results`, `labels` | the rules that OBX-5 may have had; what local recoding may write |
+//! | `content` | the fields that hold medicine |
 //! | `places`, `origins` | the numbers of places; what the action on a value reads |
 
 use std::borrow::Cow;
@@ -39,6 +40,7 @@ use crate::rules::Rules;
 use crate::separators::Separators;
 use crate::{identity, people};
 
+mod content;
 mod labels;
 mod listing;
 mod origins;

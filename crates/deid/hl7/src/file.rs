@@ -5,7 +5,7 @@ use std::io::Read;
 use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 
-use medveil_decisions::{FileAccount, Visited, Visitor};
+use medveil_decisions::{ContentTally, FileAccount, Visited, Visitor};
 use medveil_deid_core::assess::{Assessor, Part, Spec};
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::{Counts, Job, Side};
@@ -39,6 +39,8 @@ pub struct Outcome {
     /// The values by the index of their rule; `None` stands for those that no rule matched. It is
     /// empty without an account.
     pub rules: Vec<(Option<usize>, Counts)>,
+    /// It is empty without an account.
+    pub content: ContentTally,
     pub notices: Notices,
 }
 
@@ -112,7 +114,6 @@ pub fn deidentify(
     let mut notices = Notices::default();
     for Worker { scratch, .. } in workers.into_inner().unwrap_or_default() {
         notices.add(&scratch.notices);
-        executor.add_content(&scratch);
     }
     let records_in = tree.count();
     if records_in == 0 {
@@ -124,6 +125,7 @@ pub fn deidentify(
         output,
         dropped,
         dropped_records,
+        content: account.as_ref().map(|account| *account.content()).unwrap_or_default(),
         rules: account.map(|account| rule_counts(account, &notices)).unwrap_or_default(),
         notices,
     })

@@ -31,7 +31,7 @@
 //! | `flat` | its rows for the measure of risk |
 //! | `observation` | the kind of a value in OBX-5 |
 //! | `survey`, `reading` | the kinds of identifiers in messages; single values |
-//! | `notices`, `content`, `fault` | what warnings need; the fields with medicine; errors |
+//! | `notices`, `fault` | what warnings need; errors |
 //!
 //! ```
 //! use medveil_deid_core::plan::Plan;
@@ -64,7 +64,6 @@
 mod attributes;
 mod batch;
 mod clean;
-mod content;
 mod derivation;
 mod escape;
 mod fault;

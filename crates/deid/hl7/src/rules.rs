@@ -18,7 +18,6 @@ use medveil_deid_core::loss::Loss;
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
 use medveil_deid_core::study::Study;
 
-use crate::content::content_kind;
 use crate::fault::{PlanFault, RuleFault};
 use crate::flat::Segment;
 use crate::letters::Letters;
@@ -679,7 +678,7 @@ fn special_fields(name: &Name) -> u64 {
     let row = Segment::new(name, 0);
     let special = (1..64).filter(|number| {
         has_published_date(name, *number)
-            || content_kind(name, *number, b"").is_some()
+            || name == b"OBX" && matches!(number, 3 | 5)
             || row.as_ref().is_some_and(|row| row.cell(*number).is_some())
     });
     special.map(|number| 1 << number).sum()

@@ -13,7 +13,7 @@ fn home() -> Home {
     home
 }
 
-/// Releases `raw` as `out`, and repeats the run.
+/// Releases `raw` as `out`, and verifies the release.
 fn release(home: &Home, plan: &str, more: &[&str]) -> Said {
     let deid = ["deid", "raw", "--plan", plan, "--key", "k.key", "--out", "out"];
     let said = home.ok(&[&deid, more].concat());

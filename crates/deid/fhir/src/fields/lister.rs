@@ -207,7 +207,14 @@ impl<'a> Lister<'a> {
                     losses.add_inert();
                     scan::scalar(bytes, value)?
                 }
-                Some(path) => self.known_member(Slot { path, ..slot }, &mut losses)?,
+                Some(path) => {
+                    let first = self.fields.len();
+                    let end = self.known_member(Slot { path, ..slot }, &mut losses)?;
+                    if let Some(kind) = self.places.get(path).content {
+                        self.fields.add_content(kind, first);
+                    }
+                    end
+                }
                 None => {
                     let read = self.unknown_member(slot, key)?;
                     losses.add(read.is_gone, false);

@@ -1,11 +1,13 @@
 //! The paths that records have taken, as a trie. It follows the model alone, so a source and its
 //! release are split alike whatever the rules are.
 
+use medveil_decisions::ContentKind;
 use medveil_decisions::fields::{Duty, Field, Place, Role};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::relabel::Fact;
 
 use crate::automaton::{Edge, StateId};
+use crate::content::Content;
 use crate::facts::{ATTRIBUTES, fact_of, is_detail, table, tells_attribute};
 use crate::kinds::at_path;
 use crate::masking::{MASKED, STATUS_ELEMENTS};
@@ -36,6 +38,7 @@ pub(super) struct Path {
     /// Its bit if it is one of [`STATUS_ELEMENTS`], and otherwise 0.
     pub(super) status: u8,
     pub(super) wrapping: Option<Wrapping>,
+    pub(super) content: Option<ContentKind>,
     role: Role,
     kind: Option<Kind>,
     /// Whether it is, or lies in, an element that local recoding rewrites or removes.
@@ -198,6 +201,7 @@ impl Path {
             constant: None,
             status: 0,
             wrapping: None,
+            content: None,
             role: Role::None,
             kind: None,
             tells_trait: false,
@@ -235,6 +239,7 @@ impl Path {
         let name = format!("{}.{property}", self.name);
         let status = STATUS_ELEMENTS.iter().position(|status| *status == element.name);
         let is_masked = status.is_some() || model.is_required(self.ty, element);
+        let content = Content::new(model.get(self.ty).name, element.name, model.instance_name(ty));
         let mut child = Path {
             holds: match property {
                 _ if ty != model.resource() => Holds::Element,
@@ -252,6 +257,7 @@ impl Path {
             },
             status: status.map_or(0, |status| 1 << status),
             wrapping: Wrapping::of_type(model.instance_name(ty)),
+            content: content.kind().filter(|_| primitive.is_none()),
             kind: at_path(&name, None).and_then(|(kind, _)| kind),
             ..Path::new(&name, ty)
         };

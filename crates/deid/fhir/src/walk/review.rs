@@ -37,7 +37,9 @@ impl<'a> Walker<'a> {
         }
         let entry = self.tape.entries.len();
         let end = self.member(place, edge, key, at, depth)?;
-        self.add_item(content, entry);
+        if !matches!(content, Content::Result | Content::Concept) {
+            self.add_item(content, entry);
+        }
         Ok(end)
     }
 

@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use super::{Left, Stop, Walk};
-use crate::content::content_kind;
 use crate::flat::Segment;
 use crate::message::{FRAME, FRAME_END, Line, find, is_header, is_one_short_value};
 use crate::model::{Name, has_published_date};
@@ -106,7 +105,6 @@ impl Walk<'_, '_> {
         field: Range<usize>,
     ) -> Result<(), Stop> {
         let (name, rules) = (segment.name, &self.executor.rules);
-        let value_type = &self.message.shape[segment.value_type.clone()];
         let first = self.output_offset(field.start);
         let is_result = (name, number) == (b"OBX", 5);
         let mut kind = None;
@@ -127,9 +125,6 @@ impl Walk<'_, '_> {
         }
 
         let cleaned = first..self.output_offset(field.end);
-        if let Some(kind) = content_kind(name, number, value_type) {
-            self.scratch.content.count(kind, cleaned.is_empty());
-        }
         if number == 3 {
             segment.code = field.clone();
         }

@@ -5,6 +5,7 @@ use std::ops::Range;
 use medveil_decisions::fields::{Duty, Field, FieldPair, Malformed, Place, Role};
 use medveil_deid_core::identity::Mention;
 
+use super::content::content_kind;
 use super::labels;
 use super::listing::Course;
 use super::origins::Origins;
@@ -155,7 +156,7 @@ impl<'a> Lister<'a> {
         // MSH-1 is the separator itself, and MSH-2 has the others.
         let mut old = fields_of(source, Some(line), self.separators);
         let mut new = fields_of(release, *released, self.separators);
-        let mut number = 0;
+        let (mut number, mut value_type, shape) = (0, &[][..], &source.shape[..]);
         if is_header(name) {
             let (old, new) = (old.next().unwrap_or_default(), new.next().unwrap_or_default());
             if released.is_some() && self.source.bytes(&old) != self.released.bytes(&new) {
@@ -170,9 +171,19 @@ impl<'a> Lister<'a> {
                 (None, None) => break,
                 (source, released) => (source.unwrap_or_default(), released.unwrap_or_default()),
             };
-            if !source.is_empty() || !released.is_empty() {
-                let place = self.places.field(place, number);
-                self.field(segment, PairedField { segment: name, number, place, source, released });
+            if source.is_empty() && released.is_empty() {
+                continue;
+            }
+            if number == 2 {
+                value_type = &shape[source.clone()];
+            }
+
+            let place = self.places.field(place, number);
+            let firsts = (self.fields.source.len(), self.fields.released.len());
+            self.field(segment, PairedField { segment: name, number, place, source, released });
+            if let Some(kind) = content_kind(name, number, value_type) {
+                self.fields.source.add_content(kind, firsts.0);
+                self.fields.released.add_content(kind, firsts.1);
             }
         }
 

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-use medveil_decisions::Withheld;
+use medveil_decisions::{ContentTally, Withheld};
 use medveil_deid_core::assess::{Assessment, Assessor, ColumnSpec, Part, Spec, Whose};
-use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::detect::{self, ColumnFinding, TableScanner};
 use medveil_deid_core::error::Trouble;
 use medveil_deid_core::file_keys::FileKeys;
@@ -85,7 +84,6 @@ impl CdaDocuments {
         part.row_of(&outcome.patient, self.count, |at| outcome.before[at].as_str(), released);
         self.patients.absorb(part);
         self.count += 1;
-        self.content.add(&outcome.content);
         self.identified.extend(outcome.identified);
         self.identified.sort();
         self.identified.dedup();
@@ -98,7 +96,9 @@ impl CdaDocuments {
             None if outcome.xml.is_empty() => Err(Withheld::Rule),
             None => Ok(outcome.xml.as_bytes()),
         };
-        let rules = texts::visit(task, reader, (&record, &bytes), released, &outcome.unreadable)?;
+        let (rules, content) =
+            texts::visit(task, reader, (&record, &bytes), released, &outcome.unreadable)?;
+        self.content.add(&content);
         let (warning, advice) = task.source.unanswered_text(outcome.has_hidden).unzip();
         Ok(SourceChanges {
             notes: Vec::from_iter(advice),

@@ -3,11 +3,11 @@
 
 use std::collections::HashMap;
 
-use medveil_decisions::Withheld;
 use medveil_decisions::fields::{
     Derived, Duty, Field, FieldPair, FieldReader, Fields, Malformed, Place, RecordPair, Role,
     SourceField,
 };
+use medveil_decisions::{ContentKind, Withheld};
 use medveil_deid_core::action::{Cell, Effect, Secret, Transform};
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::kind::Kind;
@@ -94,7 +94,11 @@ impl<'a> CdaReader<'a> {
                     name.clear();
                     name.extend([path, if key == cda::TEXT { "/" } else { "/@" }, key]);
                     let (field, text) = self.field(value, side);
+                    let first = fields.len();
                     fields.push(Field { place: self.places.number(&name), patient, ..field }, text);
+                    if let Some(kind) = field.kind.and_then(content_kind) {
+                        fields.add_content(kind, first);
+                    }
                 }
                 // Closing would drop an empty element, and a release must not add even that.
                 Part::End => match open.pop() {
@@ -298,5 +302,14 @@ fn role_of_value(field: &cda::Field<'_>, repeats: bool) -> Role {
         Some(fact) if !fact.is_uniform() => Role::Fact,
         _ if repeats => Role::Detail,
         _ => Role::None,
+    }
+}
+
+fn content_kind(kind: Kind) -> Option<ContentKind> {
+    match kind {
+        Kind::LaboratoryValue | Kind::Measure => Some(ContentKind::Result),
+        Kind::DiagnosisCode | Kind::Drug | Kind::Procedure => Some(ContentKind::Concept),
+        Kind::FreeText => Some(ContentKind::Text),
+        _ => None,
     }
 }

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use medveil_decisions::fields::Duty;
 use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
 use medveil_deid_core::cell::identity;
-use medveil_deid_core::content::{ContentKind, ContentTally};
 use medveil_deid_core::detect::hidden_identifier;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::{Class, Kind};
@@ -40,7 +39,6 @@ pub(super) struct CdaOutcome {
     pub(super) has_hidden: bool,
     /// The rule of each value that its action cannot read.
     pub(super) unreadable: Vec<usize>,
-    pub(super) content: ContentTally,
     pub(super) loss: Option<Loss>,
     pub(super) patient: String,
     pub(super) flat: FlatDocument,
@@ -121,9 +119,6 @@ impl CdaRules {
             None => {
                 let new = pass.decide(field);
                 pass.outcome.flat.add(field, new.as_deref().unwrap_or_default());
-                if let Some(kind) = field.kind.and_then(content_kind) {
-                    pass.outcome.content.count(kind, new.is_none());
-                }
                 new
             }
         });
@@ -254,14 +249,5 @@ impl DocumentPass<'_> {
         let subject = Some(Secret(&self.outcome.patient));
         let cell = Cell { value: Secret(value), subject, record: self.record, occurrence };
         self.rules.bound.apply(rule, kind, &cell, out)
-    }
-}
-
-fn content_kind(kind: Kind) -> Option<ContentKind> {
-    match kind {
-        Kind::LaboratoryValue | Kind::Measure => Some(ContentKind::Result),
-        Kind::DiagnosisCode | Kind::Drug | Kind::Procedure => Some(ContentKind::Concept),
-        Kind::FreeText => Some(ContentKind::Text),
-        _ => None,
     }
 }

@@ -1,9 +1,17 @@
 //! Tells how much medicine a release lacks, and which FHIR resources were withheld.
 
-use medveil_deid_core::content::{ContentKind, ContentTally};
+use medveil_decisions::{ContentKind, ContentTally};
 use medveil_fhir::{ContentCounts, LostExtensions};
 use medveil_report::Warning;
 use medveil_words::{Text, Words};
+
+/// Each kind with its plural in English, and its name in Chinese.
+const CONTENT: [(ContentKind, Text); 4] = [
+    (ContentKind::Result, Text::new("results", "结果")),
+    (ContentKind::Concept, Text::new("coded concepts", "编码概念")),
+    (ContentKind::Text, Text::new("texts", "文本")),
+    (ContentKind::Attachment, Text::new("attachments", "附件")),
+];
 
 /// The losses of all files of a format; `None` if there are none.
 pub(super) fn losses(format: &str, tally: &ContentTally) -> Option<Warning> {
@@ -11,14 +19,18 @@ pub(super) fn losses(format: &str, tally: &ContentTally) -> Option<Warning> {
 }
 
 /// `unknown_types` is the number of resources whose type FHIR R4 does not have.
-pub(super) fn fhir_warnings(counts: &ContentCounts, unknown_types: u64) -> Vec<Warning> {
+pub(super) fn fhir_warnings(
+    tally: &ContentTally,
+    counts: &ContentCounts,
+    unknown_types: u64,
+) -> Vec<Warning> {
     let others = [
         part(counts.omitted_objects, "images or objects inside texts", "个文本内的图片或对象"),
         part(counts.identifying_codes, "codes that hold an identifier", "个含有标识符的编码"),
         part(counts.unknown_elements, "elements that R4 does not allow", "个不符合 R4 的元素"),
         extensions(&counts.extensions),
     ];
-    let lost = lost("FHIR", &counts.medicine, others);
+    let lost = lost("FHIR", tally, others);
     withheld(counts, unknown_types).into_iter().chain(lost).collect()
 }
 
@@ -58,8 +70,8 @@ fn lost(
     tally: &ContentTally,
     others: impl IntoIterator<Item = Option<Words>>,
 ) -> Option<Warning> {
-    let shares = ContentKind::ALL.map(|kind| {
-        let (Text { en, zh }, read) = (kind.name(), tally.read(kind));
+    let shares = CONTENT.map(|(kind, Text { en, zh })| {
+        let read = tally.read(kind);
         part(tally.lost(kind), &format!("of {read} {en}"), &format!("个{zh}（共 {read} 个）"))
     });
     let en = format!("{format} content removed from all files");

@@ -44,8 +44,6 @@ pub struct Facts {
     /// Whether its records count where the share of suppressed ones is limited. Messages and images
     /// are never suppressed for a table, and their number would void the limit.
     pub counts_for_suppression: bool,
-    /// Whether two released records may be read back as one.
-    pub may_run_together: bool,
     /// Its name in the message that it was given where a table is needed.
     pub(crate) as_table: &'static str,
 }
@@ -65,7 +63,6 @@ impl Facts {
         is_named_after_patients: false,
         may_mix_patients: false,
         counts_for_suppression: true,
-        may_run_together: false,
         as_table: "",
     };
 }

@@ -8,10 +8,10 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
+use medveil_decisions::ContentTally;
 use medveil_decisions::fields::FieldReader;
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::cell::identity;
-use medveil_deid_core::content::ContentTally;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
@@ -54,7 +54,6 @@ impl FileFormat for MessageFiles {
             structure: Structure::Places,
             may_mix_patients: true,
             counts_for_suppression: false,
-            may_run_together: true,
             as_table: "HL7 v2 as a single table",
             ..Facts::USUAL
         };
@@ -246,8 +245,6 @@ impl RecordFormat for MessageRun {
         job: &Job<'_>,
     ) -> Result<SourceChanges, DatasetError> {
         let (executor, patients) = (&self.executor, &mut self.patients);
-        // Dry runs have counted too.
-        executor.take_content();
         let done = task.write(true, job, |input, outgoing, order| {
             let (suite, keys) = (task.request.study.suite(), task.keys);
             let terms = Terms { executor, suite, keys, order };
@@ -256,7 +253,7 @@ impl RecordFormat for MessageRun {
                 |error| DatasetError::Hl7 { file: task.source.path.display().to_string(), error },
             )
         })?;
-        self.content.add(&executor.take_content());
+        self.content.add(&done.content);
 
         let counted = done.rules.iter().filter_map(|(rule, _)| rule.as_ref());
         for rule in counted.chain(&done.notices.used_rules) {

@@ -6,6 +6,7 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use medveil_decisions::ContentTally;
 use medveil_decisions::fields::FieldReader;
 use medveil_deid_core::assess::{Assessment, Assessor};
 use medveil_deid_core::detect;
@@ -13,7 +14,7 @@ use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::flat::Sink;
 use medveil_deid_core::identity::{Identifier, PatientIndex};
-use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Unmatched;
 use medveil_deid_core::relabel::Labeller;
@@ -37,7 +38,7 @@ use super::{FormatError, content_report};
 use crate::account::assessor_of_patients;
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
-use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
+use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask, ValuesByRule};
 use crate::request::Request;
 use crate::source::{Source, SourceError, content};
 
@@ -306,6 +307,7 @@ struct ResourceRun {
     index: Option<Arc<PatientIndex>>,
     patients: Assessor,
     diagnostics: Diagnostics,
+    content: ContentTally,
     /// Warnings about all files, which are reported with the first.
     warnings: Vec<Warning>,
 }
@@ -317,6 +319,7 @@ impl ResourceRun {
             index: request.study.patients().cloned(),
             patients: assessor_of_patients(demographics::spec(), request),
             diagnostics: Diagnostics::default(),
+            content: ContentTally::default(),
             warnings: Vec::new(),
         })
     }
@@ -415,6 +418,7 @@ impl RecordFormat for ResourceRun {
             .map_err(|error| in_source(source, error))
         })?;
         self.diagnostics.add(&done.diagnostics);
+        self.content.add(account.content());
 
         let has_hidden = self.executor.content().hidden_texts > hidden_before;
         let (warning, advice) = source.unanswered_text(has_hidden).unzip();
@@ -439,7 +443,8 @@ impl RecordFormat for ResourceRun {
     }
 
     fn warnings(&self) -> Vec<Warning> {
-        content_report::fhir_warnings(&self.executor.content(), self.diagnostics.unknown_types)
+        let unknown_types = self.diagnostics.unknown_types;
+        content_report::fhir_warnings(&self.content, &self.executor.content(), unknown_types)
     }
 
     fn finish(self: Box<Self>) -> FormatPatients {
@@ -521,10 +526,7 @@ fn has_traits(sources: &[&Source], rules: &FhirRules, job: &Job<'_>) -> Result<b
 }
 
 /// Tells apart the removed values that their actions could not read.
-fn with_unreadable(
-    mut rules: Vec<(Option<usize>, Counts)>,
-    diagnostics: &Diagnostics,
-) -> Vec<(Option<usize>, Counts)> {
+fn with_unreadable(mut rules: ValuesByRule, diagnostics: &Diagnostics) -> ValuesByRule {
     for (rule, counts) in &mut rules {
         let unreadable = rule.and_then(|rule| diagnostics.unreadable.get(rule));
         counts.invalid = counts.removed.min(unreadable.copied().unwrap_or_default());

@@ -7,15 +7,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read as _;
 use std::sync::Arc;
 
-use medveil_decisions::Withheld;
 use medveil_decisions::fields::{Duty, FieldReader};
+use medveil_decisions::{ContentTally, Withheld};
 use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
 use medveil_deid_core::assess::{Assessor, Spec};
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::csv::encoding::{note_text, text_of};
 use medveil_deid_core::detect::{ColumnFinding, TableScanner, Thoroughness, header_kind};
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle::Builder;
 use medveil_deid_core::plan::{Invalid, Unmatched};
@@ -40,7 +40,7 @@ use super::text_patients::TextPatients;
 use super::{FormatError, content_report};
 use crate::error::DatasetError;
 use crate::recoding::RecodableFormat;
-use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask};
+use crate::records::{FormatPatients, RecordFormat, SourceChanges, SourceTask, ValuesByRule};
 use crate::request::Request;
 use crate::source::{Source, SourceError};
 
@@ -214,9 +214,10 @@ impl TextRun {
         let reader = NoteReader::new(&self.rules, &self.patients, source, job.hints.encoding);
         let reader = reader.with_text(text.clone());
         let (warning, advice) = source.unanswered_text(has_hidden).unzip();
+        let (rules, _) = visit(task, reader, (&record, &bytes), released, &unreadable)?;
         Ok(SourceChanges {
             notes: Vec::from_iter(advice),
-            rules: visit(task, reader, (&record, &bytes), released, &unreadable)?,
+            rules,
             loss: rule.and_then(|rule| rule.loss),
             warnings: documents::omission(omitted).into_iter().chain(warning).collect(),
             ..write(task, description(source), &bytes, released.unwrap_or_default(), job)?
@@ -326,15 +327,15 @@ pub(super) fn absence(
     }
 }
 
-/// Shows the visitor a file that is one record, and returns the counts of its rules. `unreadable`
-/// has the rule of each value that its action has refused.
+/// Shows the visitor a file that is one record, and returns the counts of its rules and its
+/// content. `unreadable` has the rule of each value that its action has refused.
 pub(super) fn visit(
     task: &SourceTask<'_>,
     reader: impl FieldReader,
     (record, source): (&Record<'_>, &[u8]),
     released: Result<&[u8], Withheld>,
     unreadable: &[usize],
-) -> Result<Vec<(Option<usize>, Counts)>, DatasetError> {
+) -> Result<(ValuesByRule, ContentTally), DatasetError> {
     let mut account = task.account();
     let mut visitor = account.visitors()(Box::new(reader));
     match released {
@@ -346,6 +347,7 @@ pub(super) fn visit(
         })?,
     }
     account.add(visitor.take());
+    let content = *account.content();
 
     // The visitor sees that a value is gone, but not why.
     let mut rules = account.finish().to_list();
@@ -354,7 +356,7 @@ pub(super) fn visit(
         counts.invalid = counts.removed.min(refused as u64);
         counts.removed -= counts.invalid;
     }
-    Ok(rules)
+    Ok((rules, content))
 }
 
 /// Writes and hashes a file that is one record. The caller adds what the rules did.

@@ -1,12 +1,12 @@
 //! The fields that hold the medicine of a message, whose losses are counted.
 
-use medveil_deid_core::content::ContentKind;
+use medveil_decisions::ContentKind;
 
 use crate::model::Name;
 
 /// What a field holds. `value_type` is OBX-2.
 #[inline]
-pub(crate) fn content_kind(segment: &Name, field: usize, value_type: &[u8]) -> Option<ContentKind> {
+pub(super) fn content_kind(segment: &Name, field: usize, value_type: &[u8]) -> Option<ContentKind> {
     Some(match (field, segment) {
         (5, b"OBX") => match value_type {
             b"ED" | b"RP" => ContentKind::Attachment,

@@ -1,6 +1,6 @@
 //! How much medicine a run has read, and how much of it the release lacks, in any format.
 
-use medveil_words::Text;
+use crate::fields::FieldPair;
 
 /// The sorts of medical content that are counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,45 +15,41 @@ pub enum ContentKind {
     Attachment,
 }
 
-impl ContentKind {
-    /// All kinds, in the order of reports.
-    pub const ALL: [ContentKind; 4] = [Self::Result, Self::Concept, Self::Text, Self::Attachment];
-
-    /// Its plural in English, and its name in Chinese.
-    pub fn name(self) -> Text {
-        match self {
-            Self::Result => Text::new("results", "结果"),
-            Self::Concept => Text::new("coded concepts", "编码概念"),
-            Self::Text => Text::new("texts", "文本"),
-            Self::Attachment => Text::new("attachments", "附件"),
-        }
-    }
-}
-
 /// The counts of each kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ContentTally {
-    read: [u64; ContentKind::ALL.len()],
-    lost: [u64; ContentKind::ALL.len()],
+    read: [u64; ContentKind::COUNT],
+    lost: [u64; ContentKind::COUNT],
+}
+
+impl ContentKind {
+    const COUNT: usize = 4;
 }
 
 impl ContentTally {
-    /// Counts a value of the input.
-    #[inline]
-    pub fn count(&mut self, kind: ContentKind, is_lost: bool) {
-        self.read[kind as usize] += 1;
-        self.lost[kind as usize] += u64::from(is_lost);
+    /// Adds a record. What its source has more of than its release is lost.
+    pub(crate) fn count(&mut self, fields: &FieldPair) {
+        let mut released = [0; ContentKind::COUNT];
+        fields.released.content().for_each(|kind| released[kind as usize] += 1);
+
+        for kind in fields.source.content() {
+            self.read[kind as usize] += 1;
+            match &mut released[kind as usize] {
+                0 => self.lost[kind as usize] += 1,
+                remaining => *remaining -= 1,
+            }
+        }
     }
 
     /// Adds the counts of another thread or file.
     pub fn add(&mut self, other: &ContentTally) {
-        for at in 0..ContentKind::ALL.len() {
+        for at in 0..ContentKind::COUNT {
             self.read[at] += other.read[at];
             self.lost[at] += other.lost[at];
         }
     }
 
-    /// The number of values in the input.
+    /// The number of items in the input.
     pub fn read(&self, kind: ContentKind) -> u64 {
         self.read[kind as usize]
     }
