@@ -36,6 +36,8 @@ pub(crate) struct Variable<'a> {
     has_means: bool,
     /// Whether its release has decisions, and so a band for each such number or date.
     is_recorded: bool,
+    /// Whether an earlier delivery may have fixed a lower age.
+    has_earlier_deliveries: bool,
     day: Date,
 }
 
@@ -82,6 +84,7 @@ impl<'a> Variable<'a> {
             bands: Bands::new(terms.run().into_iter().flat_map(|run| &run.bands).filter(is_own)),
             has_means: terms.plan.recodes_locally(),
             is_recorded: terms.is_recorded(),
+            has_earlier_deliveries: terms.has_earlier_deliveries(),
             day: terms.study.day(),
         }
     }
@@ -152,8 +155,10 @@ impl<'a> Variable<'a> {
         }
         let ranges = numbers(label).zip(numbers(value));
         if self.kind == Some(Kind::Age) {
-            // All records of a patient may show the first age, or the class of the oldest.
-            let is_first = ranges.is_some_and(|(label, value)| label[1] <= value[1]);
+            // All records of a patient may show the first age, or the class of the oldest. Within
+            // one delivery, the census asks for a record with another age.
+            let is_first = (self.has_earlier_deliveries || !self.is_recorded)
+                && ranges.is_some_and(|(label, value)| label[1] <= value[1]);
             let is_oldest = ranges
                 .zip(self.oldest)
                 .is_some_and(|((label, _), top)| label[0] <= top && label[1] == f64::INFINITY);
@@ -189,7 +194,7 @@ impl<'a> Variable<'a> {
 
 /// Whether a patient whose records disagree on a trait of this kind gets the lowest value's label.
 pub(crate) fn takes_lowest(kind: Option<Kind>) -> bool {
-    matches!(kind, Some(Kind::BirthDate | Kind::Education))
+    matches!(kind, Some(Kind::Age | Kind::BirthDate | Kind::Education))
 }
 
 /// Whether a label may be that of a lower value than its own.

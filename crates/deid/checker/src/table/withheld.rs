@@ -124,7 +124,8 @@ impl Block<'_> {
             _ => {}
         }
 
-        if matches!(reason, Withheld::Rule | Withheld::Suppressed | Withheld::Omitted) {
+        // An omitted entry has no budget, so it must not excuse other records.
+        if matches!(reason, Withheld::Rule | Withheld::Suppressed) {
             let facts = [patient.map(Fact::LeftOut), visit.map(Fact::VisitLeftOut)];
             facts.into_iter().flatten().for_each(|fact| findings.census.note(fact));
         }

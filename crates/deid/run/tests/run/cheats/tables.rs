@@ -168,6 +168,21 @@ fn a_label_of_another_class_is_found() {
 }
 
 #[test]
+fn an_age_below_all_ages_of_its_patient_is_found() {
+    let mut table = "patient_id,sex,age\n".to_owned();
+    for at in 0..SIZE {
+        writeln!(table, "P73{at:03},{},{}", ["F", "M"][at as usize % 2], 30 + at * 7 % 50).unwrap();
+    }
+    let case = Case::new(plan("research-cohort"), &[(PATIENTS, table)]);
+    let forgery = case.forge();
+    forgery.edit_rows(PATIENTS, |rows| {
+        let youngest = rows[1..].iter().map(|row| row[2].clone()).min().unwrap();
+        rows[1..].iter_mut().max_by_key(|row| row[2].clone()).unwrap()[2] = youngest;
+    });
+    assert!(forgery.faults().contains(&Fault::Label));
+}
+
+#[test]
 fn a_band_that_lacks_its_values_is_found() {
     let case = cohort();
     let mut forgery = case.forge();
@@ -222,6 +237,26 @@ fn no_reason_excuses_the_withholding_of_an_unwelcome_result() {
             assert!(forgery.faults().contains(&Fault::Reason), "{reason:?}");
         }
     }
+}
+
+#[test]
+fn an_omitted_diagnosis_does_not_take_its_visit_along() {
+    let mut visits = "patient_id,visit_id,sex,admission_date\n".to_owned();
+    let mut diagnoses = "patient_id,visit_id,diagnosis_code\n".to_owned();
+    for at in 0..SIZE {
+        let ids = format!("P73{at:03},V91{at:03}");
+        writeln!(visits, "{ids},{},2024-03-{:02}", ["F", "M"][at as usize % 2], 1 + at % 28)
+            .unwrap();
+        writeln!(diagnoses, "{ids},I10\n{ids},E11.9").unwrap();
+    }
+    let files = [("visits.csv", visits), ("diagnoses.csv", diagnoses)];
+    let case = Case::new(plan("gbt-37964-controlled"), &files);
+
+    let mut forgery = case.forge();
+    *forgery.decisions("diagnoses.csv", 35) = vec![Decision::Withheld(Withheld::Omitted)];
+    assert!(!forgery.faults().contains(&Fault::Reason));
+    *forgery.decisions("visits.csv", 17) = vec![Decision::Withheld(Withheld::Followed)];
+    assert!(forgery.faults().contains(&Fault::Reason));
 }
 
 #[test]
