@@ -351,10 +351,45 @@ mod tests {
         }
     }
 
+    /// Another key for each number.
+    struct Salted(u32);
+
+    impl Key for Salted {
+        fn draw(&self, purpose: &str, text: &str) -> [u8; 32] {
+            Plain.draw(&format!("{}{purpose}", self.0), text)
+        }
+
+        fn shift(&self, date: &str, out: &mut String) -> bool {
+            Plain.shift(date, out)
+        }
+    }
+
     fn surrogate(kind: Kind, piece: &str) -> String {
         let mut out = String::new();
         Surrogates(&Plain).write(kind, piece, piece.contains(is_han), &mut out);
         out
+    }
+
+    /// The checker derives each surrogate again, so another word would accuse stored releases.
+    #[test]
+    fn surrogates_never_change() {
+        use Kind::{Address, Email, EventDate, Geography, Institution, PersonName, Phone};
+
+        let pieces = "Mary O'Neill|John Smith|王桂林|欧阳国英|12 Elm Street|Boston|广东省|深圳市|南山区|\
+            杭州市西湖区文三路9号|Mercy Hospital|第一人民医院|ann@mail.test|617-555-0142|2024-03-05";
+        let mut digest = 0_u64;
+        for piece in pieces.split('|') {
+            for kind in [PersonName, Address, Geography, Institution, Email, Phone, EventDate] {
+                for salt in 0..200 {
+                    let mut out = String::new();
+                    Surrogates(&Salted(salt)).write(kind, piece, piece.contains(is_han), &mut out);
+                    digest = out
+                        .bytes()
+                        .fold(digest, |sum, byte| sum.wrapping_mul(31) ^ u64::from(byte));
+                }
+            }
+        }
+        assert_eq!(digest, 10_904_858_661_568_446_903);
     }
 
     #[test]
