@@ -9,10 +9,10 @@
 //! drug, `diagnosis id` an id. Words with little meaning of their own decide only if there is no
 //! other.
 
-use std::collections::BTreeMap;
-use std::sync::OnceLock;
+use std::sync::{LazyLock, OnceLock};
 
 use Sureness::{Likely, Sure, Vague};
+use foldhash::HashMap;
 use medveil_identifiers::name::is_eastern;
 use medveil_identifiers::traditional::simplified;
 use unicode_normalization::UnicodeNormalization as _;
@@ -111,24 +111,24 @@ impl Name {
 
     /// The listed words that stand between two word boundaries, in the order of the list.
     fn candidates(&self) -> impl Iterator<Item = &'static Word> {
-        /// No listed word has more bytes.
-        const LONGEST: usize = 48;
-        static PLACES: OnceLock<BTreeMap<&str, Vec<usize>>> = OnceLock::new();
-        let places = PLACES.get_or_init(|| {
-            let mut places: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-            for (at, word) in words().iter().enumerate() {
-                assert!(word.compact.len() <= LONGEST);
-                places.entry(&word.compact).or_default().push(at);
+        /// Every beginning of a listed word, with the places of the words that end there.
+        static BEGINNINGS: LazyLock<HashMap<&str, Vec<usize>>> = LazyLock::new(|| {
+            let mut beginnings: HashMap<&str, Vec<usize>> = HashMap::default();
+            for (at, Word { compact, .. }) in words().iter().enumerate() {
+                for (end, _) in compact.char_indices() {
+                    beginnings.entry(&compact[..end]).or_default();
+                }
+                beginnings.entry(compact).or_default().push(at);
             }
-            places
+            beginnings
         });
         let last = self.text.len();
         let edges: Vec<usize> = (0..=last).filter(|at| self.edges[*at] || *at == last).collect();
         let mut found: Vec<usize> = Vec::new();
         for (at, start) in edges.iter().enumerate() {
-            for end in edges[at + 1..].iter().take_while(|end| *end - start <= LONGEST) {
-                found.extend(places.get(&self.text[*start..*end]).into_iter().flatten());
-            }
+            // A paragraph may stand where a header is expected, so the search must stop early.
+            let pieces = edges[at + 1..].iter().map(|end| &self.text[*start..*end]);
+            found.extend(pieces.map_while(|piece| BEGINNINGS.get(piece)).flatten());
         }
         found.sort_unstable();
         found.into_iter().map(|at| &words()[at])
@@ -209,8 +209,7 @@ impl Name {
             return None;
         }
         let ends = |end: &str| text.len() > end.len() && text.ends_with(end);
-        let listed = words().iter().filter(|word| word.sureness > Vague && word.compact.len() >= 4);
-        let listed = listed.filter(|word| ends(&word.compact) && is_initials(&word.compact));
+        let listed = LISTED_INITIALS.iter().filter(|word| ends(&word.compact));
         if let Some(Word { kind, word, .. }) = listed.max_by_key(|word| word.compact.len()) {
             return Some(Hint { kind: *kind, word, sureness: Likely });
         }
@@ -224,6 +223,12 @@ impl Name {
 fn is_initials(text: &str) -> bool {
     text.bytes().all(|b| b.is_ascii_lowercase() && !b"aeiou".contains(&b))
 }
+
+/// The listed initials that are long enough to be told at the end of a joined header.
+static LISTED_INITIALS: LazyLock<Vec<&Word>> = LazyLock::new(|| {
+    let is_clear = |word: &&Word| word.sureness > Vague && word.compact.len() >= 4;
+    words().iter().filter(is_clear).filter(|word| is_initials(&word.compact)).collect()
+});
 
 /// The kinds by the last initials of a term: 流水号, 签名, 工号, 编号, 号码, 电话 or 单号, 卡号,
 /// 日期, 时间.
