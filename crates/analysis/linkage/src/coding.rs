@@ -103,7 +103,7 @@ impl<'a> Coding<'a> {
     /// # Errors
     /// The table of codes cannot be read.
     pub fn retain_new(&self, patients: &mut Patients) -> Result<(), LinkageError> {
-        if let Some(table) = key_file::read_to_repeat(self.key)?.codes() {
+        if let Some(table) = key_file::read_to_look_up(self.key)?.codes() {
             patients.retain(|it, _| table.linked(&LinkedCode::digest(&self.study, it)).is_none());
         }
         Ok(())
@@ -116,7 +116,7 @@ impl<'a> Coding<'a> {
     /// The table of codes cannot be read or written.
     pub fn enter(&self, patients: &Patients, outputs: &Outputs) -> Result<usize, LinkageError> {
         // A damaged table is named before anything is added to it.
-        key_file::read_to_repeat(self.key)?;
+        key_file::read_to_look_up(self.key)?;
         let codes = patients.iter().filter_map(|(number, patient)| {
             let code = match patient.known_by() {
                 KnownBy::Nothing => unmatched_code(&self.study, number),
@@ -144,7 +144,7 @@ impl<'a> Coding<'a> {
         let kept = self.enter(&register.patients, outputs)?;
 
         // The plan's own action writes the pseudonyms, so they are those of the release.
-        let key = key_file::read_to_repeat(self.key)?;
+        let key = key_file::read_to_look_up(self.key)?;
         let study = Study::new(&key, self.study.id(), self.plan.head.suite, None);
         let refused = || LinkageError::Rule(subject.name.clone());
         let site = Site { study: &study, kind: subject.kind, label: &subject.name };

@@ -107,13 +107,13 @@ impl MasterKey {
     }
 
     /// Adds the people whom the organisation knows. Like the key, the list is secret, and is needed
-    /// to repeat a run.
+    /// to check a release.
     #[must_use]
     pub fn with_known(self, known: KnownList) -> Self {
         MasterKey { known: Some(Arc::new(known)), ..self }
     }
 
-    /// Adds the steward's table of patients, which is secret and needed to repeat a run.
+    /// Adds the steward's table of patients, which is secret and needed to check a release.
     #[must_use]
     pub fn with_roster(self, roster: Roster) -> Self {
         MasterKey { roster: Some(Arc::new(roster)), ..self }
@@ -249,7 +249,7 @@ impl Study {
     /// Derives the secrets of the study `id` from `key`.
     ///
     /// A different `seed` changes only the noise. Without a seed, the noise depends on the key and
-    /// the study alone, so the key is enough to repeat a run.
+    /// the study alone, so the key is enough to check a release.
     pub fn new(key: &MasterKey, id: &str, suite: Suite, seed: Option<[u8; 32]>) -> Self {
         let mut root = Zeroizing::new([0; 32]);
         expand(&key.bytes, &[b"study", id.as_bytes()], root.as_mut_slice());
@@ -388,7 +388,7 @@ impl Study {
     }
 
     /// Sets the day for which ages are calculated. The study never reads the clock. The receipt
-    /// names the day, so that the run can be repeated.
+    /// names the day, so that the release can be checked.
     #[must_use]
     pub fn at(self, day: Date) -> Self {
         Study { day, ..self }

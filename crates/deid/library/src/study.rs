@@ -109,7 +109,7 @@ impl Study {
         let inputs: Vec<PathBuf> = inputs.into_iter().map(Into::into).collect();
         let raw = RawData {
             inputs: &inputs,
-            key: &key_file::read_to_repeat(&self.key).map_err(Error::invalid)?,
+            key: &key_file::read_to_look_up(&self.key).map_err(Error::invalid)?,
             seed: None,
             folder: self.plan.folder.as_deref(),
         };

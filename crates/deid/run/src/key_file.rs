@@ -67,8 +67,8 @@ pub fn read_to_draw(path: &Path) -> Result<MasterKey, KeyFileError> {
     with_codes(key, &table, &text, Box::new(append))
 }
 
-/// Reads a key file with its table of codes, if there is one, to repeat a run.
-pub fn read_to_repeat(path: &Path) -> Result<MasterKey, KeyFileError> {
+/// Reads a key file with its table of codes, if there is one. No code can be added.
+pub fn read_to_look_up(path: &Path) -> Result<MasterKey, KeyFileError> {
     let (key, table) = (read(path)?, table_of(path));
     let mut file = match File::open(&table) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(key),

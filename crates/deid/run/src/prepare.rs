@@ -48,7 +48,7 @@ pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, D
     Ok(sources)
 }
 
-/// The sources of a run that is repeated. The receipt overrules recognition.
+/// The sources of a release that is checked. The receipt overrules recognition.
 pub(super) fn for_receipt(
     receipt: &Receipt,
     inputs: &[PathBuf],

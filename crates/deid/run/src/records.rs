@@ -96,6 +96,9 @@ impl SourceTask<'_> {
     }
 }
 
+/// The changes of each rule; `None` stands for values that no rule matched.
+pub(super) type ValuesByRule = Vec<(Option<usize>, Counts)>;
+
 /// The effect of a plan on one source.
 pub(super) struct SourceChanges {
     /// The format, for receipt and report.
@@ -109,8 +112,7 @@ pub(super) struct SourceChanges {
     /// The number of the record that each released one was made of, if their order follows from
     /// their content.
     pub(super) origins: Option<Vec<u64>>,
-    /// The changes of each rule; `None` stands for values that no rule matched.
-    pub(super) rules: Vec<(Option<usize>, Counts)>,
+    pub(super) rules: ValuesByRule,
     /// The label for values that no rule matched, and the action that is applied to them.
     pub(super) otherwise: (&'static str, &'static str),
     /// The privacy loss of noise.

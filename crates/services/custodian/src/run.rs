@@ -15,7 +15,7 @@ use medveil_deid_core::needs::UnmetNeeds;
 use medveil_deid_core::plan::{Knows, Plan};
 use medveil_deid_core::receipt::ENGINE;
 use medveil_deid_core::record_set::RecordSet;
-use medveil_deid_core::study::{Handover, Prf};
+use medveil_deid_core::study::Handover;
 use medveil_errors::Message;
 use medveil_ledger::{Digest, ReleaseId, Slug};
 use medveil_report::{FileReport, Report, unmet_needs};
@@ -29,7 +29,7 @@ use crate::amendments::Amendments;
 use crate::classes::scope::Scope;
 use crate::error::JobError;
 use crate::keys::ReleaseKeys;
-use crate::layout::{Layout, SchemaFile};
+use crate::layout::SchemaFile;
 use crate::linkage::pins::Pins;
 use crate::linked_codes::Codes;
 use crate::models::{Facts, Models};
@@ -165,7 +165,6 @@ pub(crate) fn run(
         deidentify(work.path(), &settled, facts, purpose, out, settings)
             .map_err(|reason| explain(reason, &unmet, purpose.scope))?;
     let group_shifts = identifiers.map(|all| StatedShifts::take(&all.group_shifts));
-    check_read_back(&released, out)?;
     check_selected_numbers(&released, purpose, out)?;
     let given = given.into_iter().map(|(name, records)| (name, Arc::unwrap_or_clone(records)));
     let given = given.collect();
@@ -362,25 +361,6 @@ fn repeating_column(decisions: &Decisions, path: &str) -> Result<Option<String>,
         }
     }
     Ok(None)
-}
-
-/// Checks that released records can be told apart as they were written. Otherwise an auditor could
-/// not be shown them.
-fn check_read_back(released: &Released, out: &Path) -> Result<(), Reason> {
-    let receipt = &released.receipt;
-    let key = Prf::new(receipt.suite, &receipt.output_leaf_key);
-    for file in &receipt.files {
-        let layout = Layout::of_source(&file.format);
-        let Some(layout) = layout.filter(|it| it.format().facts().may_run_together) else {
-            continue;
-        };
-        let records = Records::read(&out.join(&file.path), &file.path, layout)?;
-        if records.root(receipt.suite, &key)? != file.output.root {
-            let fault = format!("{}: the released messages run into each other", file.path);
-            return Err(Reason::PlanFailed { fault });
-        }
-    }
-    Ok(())
 }
 
 /// Notes what became of the images. `origins` count those that the plan was given.

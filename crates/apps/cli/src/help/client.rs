@@ -429,7 +429,7 @@ pub(super) const TEXTS: &[Texts] = &[
     (
         "audit check",
         &[
-            ("about", "对开启的记录重新执行合同方案并比对，提交结论"),
+            ("about", "依合同方案核对开启的记录，并提交结论"),
             (
                 "after",
                 "示例：\

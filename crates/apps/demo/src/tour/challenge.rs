@@ -94,8 +94,8 @@ pub(super) fn passed(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said,
         decided: tour.say(
-            format!("{AUDITOR}, by running the contract's plan again"),
-            format!("{AUDITOR}，依合同方案重新执行"),
+            format!("{AUDITOR}, by checking records against the contract's plan"),
+            format!("{AUDITOR}，依合同方案核对记录"),
         ),
         height: checked.posted.as_ref().map_or(0, height),
         check: format!("medveil audit trail release/{release} --node {}", tour.url("regulator-2")?),

@@ -289,8 +289,8 @@ pub(super) fn caught(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         "soundness": checked.judgement.as_ref().map(soundness),
     });
     let decided = shared.say(
-        format!("{AUDITOR}, by running the contract's plan again"),
-        format!("{AUDITOR}，依合同方案重新执行"),
+        format!("{AUDITOR}, by checking records against the contract's plan"),
+        format!("{AUDITOR}，依合同方案核对记录"),
     );
     let check = format!("medveil incident show {incident} --node {}", shared.url("regulator-2")?);
     drop(cheat);

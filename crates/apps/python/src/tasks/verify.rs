@@ -27,7 +27,7 @@ pub(super) struct Verify {
 
 impl Run for Verify {
     fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<Value, Fault> {
-        let key = self.key.as_deref().map(key_file::read_to_repeat).transpose()?;
+        let key = self.key.as_deref().map(key_file::read_to_look_up).transpose()?;
         let key = key.map(|key| with_known(key, self.known.as_deref())).transpose()?;
         let patients = self.patients.as_deref();
         let key = key.map(|key| key_file::with_patients(key, patients)).transpose()?;

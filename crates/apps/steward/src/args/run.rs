@@ -84,7 +84,7 @@ pub struct DatabaseArgs {
     #[arg(long, value_name = "NAME")]
     pub table: Vec<String>,
     /// Save the identifiable tables or images from a database or PACS in this folder, so that the
-    /// run can be repeated
+    /// release can be verified
     #[arg(long, value_name = "DIR")]
     pub save_extract: Option<PathBuf>,
 }

@@ -23,7 +23,7 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
     let cancelled = interruptible();
     let progress = |_| {};
     let key =
-        args.key.as_deref().map(key_file::read_to_repeat).transpose().map_err(Failure::invalid)?;
+        args.key.as_deref().map(key_file::read_to_look_up).transpose().map_err(Failure::invalid)?;
     let known = args.known.as_deref();
     let key = key.map(|key| super::known::beside(key, known, console)).transpose()?;
     let key = key.map(|key| key_file::with_patients(key, args.patients.as_deref()));

@@ -33,9 +33,9 @@ pub fn read_inputs<E: Extension>(
             {
                 console.note(console.text(
                     "without ORDER BY the rows may come in another order next time: only \
-                     --save-extract lets this run be repeated for certain",
+                     --save-extract ensures that this release can be verified",
                     "查询没有 ORDER BY，下次各行的顺序可能不同：只有用 --save-extract 保存数据，\
-                     才能确保日后可重做此次处理",
+                     才能确保日后可验证本次发布",
                 ));
             }
             Ok(())

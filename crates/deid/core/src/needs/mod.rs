@@ -1,7 +1,7 @@
 //! The variables that a study needs, each with its precision.
 //!
 //! A researcher writes the list, and [`Plan::with_needs`](crate::plan::Plan::with_needs) puts it
-//! into the plan. Whoever repeats the plan therefore repeats the list.
+//! into the plan. So the receipt binds the list together with the plan.
 //!
 //! | module | job |
 //! |---|---|

@@ -117,7 +117,7 @@ impl Layouts {
         Layouts { recorded: StatementIndex::new(recorded), key: Some(key(study)), ..self }
     }
 
-    /// Those of a run that is repeated. A receipt without the list has read all of each sheet.
+    /// Those of a release that is checked. A receipt without the list has read all of each sheet.
     pub(crate) fn of_receipt(receipt: &Receipt, study: &Study) -> Layouts {
         let recorded = recorded_in(receipt);
         Layouts {

@@ -18,7 +18,7 @@ use crate::{cluster, limits};
 pub(super) struct Inputs<'a> {
     pub(super) request: &'a Request<'a>,
     pub(super) sources: &'a mut Sources,
-    /// `None` if the run follows no earlier release, or only repeats a receipt.
+    /// `None` if the run follows no earlier release, or only reads the sources of a receipt.
     pub(super) record: Option<&'a StudyRecord>,
     pub(super) job: &'a Job<'a>,
 }

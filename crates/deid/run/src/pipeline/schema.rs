@@ -57,7 +57,7 @@ impl<'a> Schema<'a> {
                 extract(&inputs, model, &findings)
             });
         let (extract, conflicts) = extracted?;
-        // A receipt's release must be repeatable, whatever its links were worth.
+        // A release can be checked, whatever its links were worth.
         if !inputs.request.study.extract().is_some_and(|given| given.is_final()) {
             source_dictionary::require_links(&extract)?;
         }
@@ -237,7 +237,7 @@ fn index(
     }
     let index = match inputs.record {
         Some(record) => record.finish_index(indexer, inputs.request.study, model),
-        None => study_record::finish_repeated(indexer, inputs.request.study),
+        None => study_record::finish_for_check(indexer, inputs.request.study),
     };
     Ok(index)
 }

@@ -39,7 +39,8 @@ pub fn read_withdrawals(path: &Path) -> Result<Vec<String>, DatasetError> {
     lines.map_err(|error| DatasetError::File { file: path.display().to_string(), error })
 }
 
-/// The patients whom the run must leave out. A run that repeats a release has them already.
+/// The patients whom the run must leave out. A run without a record or a list takes them from
+/// its study.
 ///
 /// # Errors
 /// A line of the list holds the release.

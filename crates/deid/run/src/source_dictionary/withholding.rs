@@ -130,7 +130,7 @@ impl FittedDictionary {
     }
 }
 
-/// Leaves out the tables that a repeated run had withheld: its schema lacks them.
+/// Leaves out the tables that the run of a receipt has withheld: its schema lacks them.
 pub(crate) fn withhold_as_recorded(request: &Request<'_>, schema: &Schema, sources: &mut Sources) {
     if schema.tables().iter().any(is_closed) && !request.is_partial() {
         let is_listed = |source: &Source| schema.table(&source.name).is_some();

@@ -24,8 +24,8 @@ const EPOCHS: [i32; 2] = [3_653, 25_569];
 /// How an earlier release may have had a column's days: under which header, and how many days on.
 type DayReadings = BTreeSet<(String, i32)>;
 
-/// Completes the index of a run that repeats a release, with the common days of its receipt.
-pub(crate) fn finish_repeated(indexer: Indexer, study: &Study) -> Index {
+/// Completes the index for checking a release, with the common days of its receipt.
+pub(crate) fn finish_for_check(indexer: Indexer, study: &Study) -> Index {
     let (prf, tags) = (study.prf(PURPOSE), study.common_days());
     indexer.finish_with(|column, day| !tags.is_empty() && tags.contains(&tag(&prf, column, day)))
 }

@@ -57,7 +57,7 @@ use serde_json::{Value, json};
 
 use self::choices::{DIGITS_KEY, ReleaseChoices};
 pub use self::commit::{deliver_trial, trial_delivery};
-pub(crate) use self::common_days::finish_repeated;
+pub(crate) use self::common_days::finish_for_check;
 use self::file::{RecordFile, RecordState};
 use self::history::StoredDelivery;
 pub use self::history::{Delivery, StudyHistory};
@@ -180,7 +180,7 @@ impl StudyRecord {
         index
     }
 
-    /// Adds what `--earlier` and a repeated run need beyond the schema.
+    /// Adds what `--earlier` and `verify --raw` need beyond the schema.
     pub(crate) fn add_to_receipt(&self, request: &Request<'_>, utility: &mut Value, first: &str) {
         self.start.add_to_receipt(request, utility, first);
         let followed = self.followed();

@@ -43,7 +43,7 @@ impl Extract {
         self.0.path().join(name)
     }
 
-    /// Releases an input, and repeats the run from its receipt.
+    /// Releases an input, and verifies the release.
     fn release(&self, input: &str, plan: &Plan) -> Released {
         let (inputs, out, cancelled) =
             ([self.path(input)], self.path("out"), AtomicBool::new(false));

@@ -147,7 +147,7 @@ fn words(text: &str) -> BTreeSet<String> {
     words.map(str::to_owned).collect()
 }
 
-/// Releases files under a version of the limited data set, and repeats the run.
+/// Releases files under a version of the limited data set, and verifies them.
 fn release(version: &str, files: &[(String, Vec<u8>)], home: &Path) -> PathBuf {
     let (raw, out) = (home.join("raw"), home.join(format!("out{version}")));
     std::fs::create_dir_all(&raw).unwrap();

@@ -90,7 +90,7 @@ struct Release {
 }
 
 impl Release {
-    /// Releases the files, and checks that the run can be repeated.
+    /// Releases the files, and verifies the release.
     fn new(plan: &Plan, files: &[File]) -> Release {
         let home = tempfile::tempdir().unwrap();
         let (inputs, out) = ([home.path().join("raw")], home.path().join("out"));

@@ -124,7 +124,7 @@ fn comments_and_results_of_a_message_do_not_name_its_people() {
     assert!(comment.contains("女士已离开") && !comment.contains('冷'), "{comment}");
 }
 
-/// Releases files under a built-in plan, and repeats the run. Returns the text of the last file and
+/// Releases files under a built-in plan, and verifies them. Returns the text of the last file and
 /// the warnings about texts.
 fn release_together(plan: &str, files: &[(&str, &str)]) -> (String, String) {
     let home = tempfile::tempdir().unwrap();

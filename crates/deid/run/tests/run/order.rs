@@ -67,8 +67,8 @@ fn write_sources(folder: &Path) {
     std::fs::write(folder.join("c.parquet"), parquet).unwrap();
 }
 
-/// The days of each released file, in the order of its records. The release is verified by
-/// repeating the run with other memory and threads.
+/// The days of each released file, in the order of its records. The release is verified
+/// with other memory and threads.
 fn released(order: &str, study: &str, memory: usize) -> BTreeMap<&'static str, Vec<u32>> {
     let home = tempfile::tempdir().unwrap();
     let (raw, out) = (home.path().join("raw"), home.path().join("out"));

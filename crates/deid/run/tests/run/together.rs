@@ -36,7 +36,7 @@ const PLAN: &str = r#"
     action = "keep"
 "#;
 
-/// The released tables, row by row. Repeating the run has verified them.
+/// The released tables, row by row. They have been verified.
 struct Run {
     tables: BTreeMap<String, Vec<Vec<String>>>,
     released: Released,

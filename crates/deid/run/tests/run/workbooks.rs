@@ -62,7 +62,7 @@ impl Home {
         self.path(name)
     }
 
-    /// Releases the input and repeats the run.
+    /// Releases the input, and verifies the release.
     fn release(&self, input: &Path, out: &str) -> Released {
         let cancelled = AtomicBool::new(false);
         let job = runs::job(&cancelled);

@@ -95,7 +95,7 @@ pub enum AuditError {
         engine: Slug,
     },
     /// The plan needs a model that this machine lacks. That says nothing about the release.
-    #[error("the plan cannot be repeated here: {cause}")]
+    #[error("the plan cannot be checked here: {cause}")]
     NotInstalled {
         /// What is missing.
         cause: String,

@@ -67,7 +67,7 @@ pub enum AuditCommand {
                             file until the verdict. Continue with `medveil audit check \
                             CHALLENGE`.")]
     Challenge(super::audit_challenge::ChallengeArgs),
-    /// Re-run the contract's plan on the disclosed rows, and post the verdict
+    /// Check the disclosed rows against the contract's plan, and post the verdict
     #[command(after_help = "Examples:\
                             \n  medveil audit check \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \

@@ -245,7 +245,7 @@ fn failure(error: &AuditError, console: &Console) -> Failure {
             "该发布没有记录处理决定；其授权与各项证明均无误，但本版本无法判定其余部分，\
              请质询它的下一个版本"
         }
-        AuditError::NotInstalled { .. } => "本机缺少方案所需的语言模型，无法重做",
+        AuditError::NotInstalled { .. } => "本机缺少方案所需的语言模型，无法核对",
         AuditError::File { .. } => "文件无法读写",
     };
     let text = console.say(error.to_string(), format!("{chinese}：{error}"));

@@ -35,7 +35,7 @@ pub(in crate::intake) fn take_tables(
     let mut tables: BTreeMap<String, Partitioned> = BTreeMap::new();
     for entry in entries.extract_if(.., is_part) {
         let depth = columns(&entry).0.len() + 1;
-        // The name of the input itself is left out: it may change before the run is repeated.
+        // The name of the input itself is left out: it may change before the release is checked.
         let folder = entry.name.rsplitn(depth + 1, '/').nth(depth).unwrap_or("table");
         let name = format!("{}.parquet", folder.trim_end_matches(".parquet"));
         let path = entry.path.ancestors().nth(depth).unwrap_or(root).to_owned();

@@ -137,7 +137,7 @@ pub fn try_outcome(
     deidentify_and_approve(&request, out, false, job, &mut |_, _| Ok(()))
 }
 
-/// Repeats the run of a release, and checks that the result is the same.
+/// Checks that a release follows from its raw data.
 pub fn prove(inputs: &[PathBuf], out: &Path, job: &Job<'_>) {
     let key = MasterKey::from_bytes(KEY);
     let raw = RawData { inputs, key: &key, seed: None, folder: None };
