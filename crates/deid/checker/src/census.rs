@@ -10,6 +10,7 @@ use medveil_deid_core::cell::{identity, is_missing};
 use medveil_deid_core::kind::Kind;
 use medveil_treatment::labels::ONE_MAY_WAIT_IN;
 
+use crate::drifts::Drifts;
 use crate::proof::{Fault, Proof};
 use crate::{Scope, Terms};
 
@@ -58,6 +59,7 @@ pub(crate) struct Census {
     noisy: HashMap<Key, u32>,
     /// For each patient, the fingerprint of the first value of each trait that is a quantity.
     traits: HashMap<(Key, Option<Kind>), u64>,
+    pub(crate) drifts: Drifts,
 }
 
 impl Census {
@@ -99,6 +101,7 @@ impl Census {
 
     pub(crate) fn add(&mut self, other: Census) {
         self.facts.extend(other.facts);
+        self.drifts.add(other.drifts);
         for (claim, site) in other.claims {
             let first = self.claims.entry(claim).or_insert_with(|| site.clone());
             *first = site.min(std::mem::take(first));
@@ -111,7 +114,7 @@ impl Census {
         }
     }
 
-    pub(crate) fn judge(self, terms: &Terms<'_>, proof: &mut Proof) {
+    pub(crate) fn judge(mut self, terms: &Terms<'_>, proof: &mut Proof) {
         for (claim, (file, record)) in &self.claims {
             // A sample can refute that a patient waits, but lacks the grounds of the other claims.
             let can_tell = terms.scope == Scope::Whole || matches!(claim, Claim::Waits(_));
@@ -119,7 +122,13 @@ impl Census {
                 proof.contradict(file, Some(*record), None, fault);
             }
         }
-        if terms.scope == Scope::Sample || !terms.is_recorded() {
+        if !terms.is_recorded() {
+            return;
+        }
+        // A sample lacks most stays, and a later delivery may lack those of earlier ones.
+        let has_all_stays = terms.scope == Scope::Whole && !terms.has_earlier_deliveries();
+        std::mem::take(&mut self.drifts).judge(has_all_stays, self.released(), proof);
+        if terms.scope == Scope::Sample {
             return;
         }
 
@@ -133,6 +142,11 @@ impl Census {
         if most.is_some_and(|most| self.noisy.values().any(|records| *records > most.max(1))) {
             proof.contradict("", None, None, Fault::Contributions);
         }
+    }
+
+    /// The number of patients of whom a record is released.
+    fn released(&self) -> usize {
+        self.facts.iter().filter(|fact| matches!(fact, Fact::Released(_))).count()
     }
 
     fn refutation(&self, claim: Claim) -> Option<Fault> {
@@ -159,8 +173,7 @@ impl Census {
         let Some(run) = terms.run().filter(|run| run.earlier_deliveries > 0) else {
             return stated.unwrap_or(0);
         };
-        let released = self.facts.iter().filter(|fact| matches!(fact, Fact::Released(_))).count();
-        let delivered = released.saturating_add(run.absent_patients as usize);
+        let delivered = self.released().saturating_add(run.absent_patients as usize);
         let too_few = terms.plan.privacy.as_ref().and_then(required_class).unwrap_or(0) as usize;
         stated.unwrap_or(delivered / ONE_MAY_WAIT_IN) + too_few
     }

@@ -29,11 +29,12 @@
 //! | `records` | the same for FHIR, HL7 v2, DICOM and notes, as trees of fields |
 //! | `labels` | whether a label stands for a value |
 //! | `text` | whether a text is its source with allowed spans replaced |
-//! | `census`, `classes` | what no single record shows: other records, budgets, k and l |
+//! | `census`, `classes`, `drifts` | what no single record shows: other records, budgets, k and l |
 //! | `proof` | the result |
 
 mod census;
 mod classes;
+mod drifts;
 mod labels;
 mod proof;
 mod records;
@@ -46,6 +47,7 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use medveil_decisions::{Decisions, RunDecisions};
+use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::Study;
 
@@ -144,6 +146,11 @@ impl<'a> Terms<'a> {
     /// Whether the release continues a study, whose earlier labels it may have to keep.
     fn has_earlier_deliveries(&self) -> bool {
         self.run().is_some_and(|run| run.earlier_deliveries > 0)
+    }
+
+    /// Whether the facts of visits may have labels, and not only the traits of patients.
+    fn recodes_visits(&self) -> bool {
+        self.plan.recodes_locally() && Knowledge::assumed_by(self.plan) != Knowledge::Demographics
     }
 
     /// The privacy loss of one value under a rule, in millionths of epsilon.

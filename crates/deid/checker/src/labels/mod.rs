@@ -11,4 +11,4 @@ mod row;
 mod variable;
 
 pub(crate) use self::row::RowLabels;
-pub(crate) use self::variable::{Labelled, Variable, has_moved, may_be_lower, takes_lowest};
+pub(crate) use self::variable::{Labelled, Variable, may_be_lower, takes_lowest};

@@ -14,8 +14,9 @@ use medveil_treatment::labels::{
 };
 
 use super::bands::Bands;
-use super::variable::{Labelled, Variable, has_moved};
+use super::variable::{Labelled, Variable};
 use crate::Terms;
+use crate::drifts::Move;
 use crate::proof::Standing;
 
 /// Judges the labels in the rows of one table.
@@ -80,9 +81,7 @@ impl<'a> RowLabels<'a> {
             if !table.columns[at].released() || !is_listed(at) && variable.category.is_none() {
                 return None;
             }
-            let may_move = parts.knows_stay()
-                && parts.dates.contains(&at)
-                && stay.is_none_or(|(_, end)| end != at);
+            let may_move = parts.knows_stay() && parts.dates.contains(&at);
             Some(RecodedColumn { variable, part: parts.part(at, stay.is_some()), may_move })
         };
         let bands = terms.run().into_iter().flat_map(|run| &run.bands);
@@ -132,8 +131,33 @@ impl<'a> RowLabels<'a> {
             Part::Attribute => self.judge_companion(at, column, row),
             _ => None,
         };
-        let has_moved = || column.may_move && has_moved(self.order, row[at]);
-        by_part.or_else(|| (self.echoes_stay(at, row) || has_moved()).then_some(Standing::Stated))
+        by_part.or_else(|| self.echoes_stay(at, row).then_some(Standing::Stated))
+    }
+
+    /// How a date has moved, if recoded stays can explain its label.
+    pub(crate) fn move_of(&self, at: usize, row: &[Labelled<'_>]) -> Option<Move> {
+        // A discharge follows its admission. Without one, it moves like any other date.
+        let ends_stay = self.stay.is_some_and(|(start, end)| {
+            end == at && self.days(row[start].label, row[end].value).is_some()
+        });
+        self.columns[at].as_ref().filter(|column| column.may_move && !ends_stay)?;
+        Move::of(self.order, row[at])
+    }
+
+    pub(crate) fn has_stays(&self) -> bool {
+        self.stay.is_some()
+    }
+
+    /// The days by which the length of a row's stay has changed; `None` if it is hidden.
+    pub(crate) fn change_of_stay(&self, row: &[Labelled<'_>]) -> Option<u32> {
+        let Some((start, end)) = self.stay else { return Some(0) };
+        let (start, end) = (row[start], row[end]);
+        let Some(actual) = self.days(start.value, end.value) else { return Some(0) };
+        Some(self.days(start.label, end.label)?.abs_diff(actual))
+    }
+
+    fn days(&self, start: &str, end: &str) -> Option<i32> {
+        Some(stay::read(Some(self.order), start, end)?.0)
     }
 
     /// The name of a diagnosis carries the label of its code.
@@ -175,13 +199,12 @@ impl<'a> RowLabels<'a> {
     /// never gains one.
     fn judge_stay(&self, at: usize, part: Part, row: &[Labelled<'_>]) -> Option<Standing> {
         let (start, end) = self.stay?;
-        let days = |start: &str, end: &str| Some(stay::read(Some(self.order), start, end)?.0);
-        let actual = days(row[start].value, row[end].value);
-        let recoded = days(row[start].label, row[end].label);
+        let actual = self.days(row[start].value, row[end].value);
+        let recoded = self.days(row[start].label, row[end].label);
 
         let told = match part {
             Part::Length => row[at].label.parse::<f64>().ok()?.round() as i32,
-            _ => days(row[start].label, row[at].label)?,
+            _ => self.days(row[start].label, row[at].label)?,
         };
         let agrees = recoded
             .map_or(part == Part::Length && row[start].label.is_empty(), |days| days == told);

@@ -10,7 +10,7 @@ use medveil_deid_core::code::calendar::{Date, Order};
 use medveil_deid_core::hierarchy::{Hierarchy, HierarchySpec, is_ancestor};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::recoded::Category;
-use medveil_treatment::labels::{MOST_DRIFT, NO_DATE, family_of_kind, icd9, minorities, stay};
+use medveil_treatment::labels::{NO_DATE, family_of_kind, icd9, minorities};
 
 use super::bands::{Bands, days, numbers};
 use crate::Terms;
@@ -48,9 +48,6 @@ pub(crate) struct Labelled<'a> {
     pub(crate) value: &'a str,
     pub(crate) label: &'a str,
 }
-
-/// A moved date that equals the true one is taken for unshifted if it moved by more days than this.
-const USUAL_DRIFT: i32 = 30;
 
 impl<'a> Variable<'a> {
     /// `table` is `None` for an attribute of another format.
@@ -204,14 +201,4 @@ pub(crate) fn may_be_lower(Labelled { value, label, .. }: Labelled<'_>) -> bool 
         .find_map(|order| days(label, order).zip(days(value, order)));
     let bounds = dates.or_else(|| numbers(label).zip(numbers(value)));
     bounds.is_some_and(|(label, value)| label[0] < value[1])
-}
-
-/// How far a date moves with recoded stays depends on all of them. One record shows only whether it
-/// has moved too far, or was not shifted at all.
-pub(crate) fn has_moved(order: Order, Labelled { raw, value, label }: Labelled<'_>) -> bool {
-    match stay::read(Some(order), value, label) {
-        Some((days, _)) => days.abs() <= if label == raw { USUAL_DRIFT } else { MOST_DRIFT },
-        // Dates in other forms, such as numbers, keep their length.
-        None => label != raw && label.len() == value.len(),
-    }
 }

@@ -7,7 +7,6 @@
 use foldhash::HashMap;
 use medveil_decisions::Decision;
 use medveil_decisions::fields::{Duty, Field, FieldPair, FieldReader, Role};
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::Record;
@@ -15,7 +14,8 @@ use medveil_treatment::labels::family_of_kind;
 
 use super::expected::{Expected, Report};
 use crate::Terms;
-use crate::labels::{Labelled, Variable, has_moved, may_be_lower, takes_lowest};
+use crate::drifts::Move;
+use crate::labels::{Labelled, Variable, may_be_lower, takes_lowest};
 use crate::proof::{Fault, Standing};
 
 /// The alignment of one pair of records.
@@ -53,6 +53,8 @@ pub(super) struct Memory<'t> {
     pub(super) scratch: String,
     /// The traits on which a patient's records may disagree, with their values after the rules.
     pub(super) traits: Vec<(usize, String)>,
+    /// The source fields with dates that have moved back to their true days.
+    pub(super) returns: Vec<(usize, Move)>,
     /// The source fields that are direct identifiers.
     pub(super) identifiers: Option<Vec<usize>>,
     /// Whether the reader has told the record its identifiers, once it was asked.
@@ -88,6 +90,7 @@ impl Alignment<'_, '_> {
         memory.steps.clear();
         memory.derived.clear();
         memory.traits.clear();
+        memory.returns.clear();
         memory.identifiers = None;
         memory.is_told = None;
         memory.report = None;
@@ -235,8 +238,8 @@ impl Alignment<'_, '_> {
     fn judge_label(&mut self, entry: usize, released: usize) -> Option<Standing> {
         let FieldPair { source, released: shown } = self.fields;
         let (field, label) = (shown.field(released), shown.value(released));
-        let knows_visit = Knowledge::assumed_by(self.terms.plan) != Knowledge::Demographics;
-        let may_be_label = field.role == Role::Trait || field.role == Role::Fact && knows_visit;
+        let may_be_label =
+            field.role == Role::Trait || field.role == Role::Fact && self.terms.recodes_visits();
         if !may_be_label || !self.terms.plan.recodes_locally() || self.is_refused(entry) {
             return None;
         }
@@ -261,7 +264,8 @@ impl Alignment<'_, '_> {
             has_value |= !value.is_empty();
             is_raw |= raw == label;
             if !value.is_empty() || source.field(at).place == field.place {
-                let standing = self.judge_cell(released, Labelled { raw, value: &value, label });
+                let standing =
+                    self.judge_cell(at, released, Labelled { raw, value: &value, label });
                 best = standing.into_iter().chain(best).min();
             }
         }
@@ -287,10 +291,19 @@ impl Alignment<'_, '_> {
         (field.role == Role::Trait && !self.is_refused(*at)).then_some(*at)
     }
 
-    fn judge_cell(&mut self, released: usize, cell: Labelled<'_>) -> Option<Standing> {
+    fn judge_cell(
+        &mut self,
+        source: usize,
+        released: usize,
+        cell: Labelled<'_>,
+    ) -> Option<Standing> {
         let field = self.fields.released.field(released);
         if field.kind == Some(Kind::EventDate) && field.role == Role::Fact {
-            return has_moved(Order::Undeclared, cell).then_some(Standing::Stated);
+            let moved = Move::of(Order::Undeclared, cell)?;
+            if moved.is_return && self.fields.source.field(source).place == field.place {
+                self.memory.returns.push((source, moved));
+            }
+            return Some(Standing::Stated);
         }
         let Memory { variables, judged, .. } = &mut *self.memory;
         if judged.len() == MOST_JUDGED {

@@ -116,6 +116,7 @@ impl RecordCheck<'_> {
         let read = self.fields.read(&mut *self.reader, pair);
         if read.is_ok() {
             self.totals.counts.count(&self.fields, self.comparison.compare(&self.fields));
+            self.note_stays();
         }
 
         let is_bound = self.is_bound(decisions, read);
@@ -231,6 +232,12 @@ impl RecordCheck<'_> {
         }
         proof.record_epsilon = proof.record_epsilon.max(epsilon);
 
+        for (at, moved) in memory.returns.iter().copied() {
+            if let Some(patient) = fields.source.patient_of(at).and_then(key) {
+                census.drifts.note_move(patient, moved, site(fields.source.field(at)));
+            }
+        }
+
         // Each value that is gone has a rule or a decision.
         let outcomes = comparison.compare(fields);
         for at in fields.source.values().filter(|at| outcomes[*at] == Outcome::Emptied) {
@@ -240,6 +247,14 @@ impl RecordCheck<'_> {
                 true => proof.proved += 1,
                 false => proof.judge(site(field), Err(Fault::Missing)),
             }
+        }
+    }
+
+    /// A stay may begin in one record and end in another, so its change is not known here.
+    fn note_stays(&mut self) {
+        let patients = self.fields.source.patients().iter().filter(|_| self.terms.recodes_visits());
+        for patient in patients.filter_map(|patient| key(patient)) {
+            self.totals.findings.census.drifts.note_stay(patient, None);
         }
     }
 

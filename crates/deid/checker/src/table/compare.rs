@@ -18,6 +18,7 @@ use super::derive::UNKNOWN_TEXT;
 use super::expected::{ColumnLayout, RowHead, take_text};
 use super::typed::is_same_value;
 use super::{Table, Totals};
+use crate::Scope;
 use crate::census::Claim;
 use crate::labels::{Labelled, may_be_lower, takes_lowest};
 use crate::proof::{Fault, Recount, Standing};
@@ -146,6 +147,11 @@ impl<'a> TableComparison<'a> {
 
     /// Ends the table, and hands its findings to the checker.
     pub fn finish(mut self) -> io::Result<()> {
+        // All rows after a missing one seem false, so the cause is listed before them.
+        let terms = self.table.terms;
+        if self.fill()? && terms.is_recorded() && terms.scope == Scope::Whole {
+            self.contradict(None, Fault::MissingRecord);
+        }
         while self.fill()? {
             let (batch, next) = std::mem::take(&mut self.waiting);
             for leaf in &batch.leaves[next..] {
@@ -242,6 +248,10 @@ impl<'a> TableComparison<'a> {
             }
         }
         self.totals.findings.proof.unproved += self.unknown as u64;
+        let change = self.table.labels.as_ref().map_or(Some(0), |own| own.change_of_stay(cells));
+        if change != Some(0) {
+            self.totals.findings.census.drifts.note_stay(head.patient.unwrap_or(0), change);
+        }
         if let Some(classes) = &mut self.classes {
             classes.count(head, cells);
         }
@@ -263,6 +273,11 @@ impl<'a> TableComparison<'a> {
         let may_be_earlier = head.has_earlier_labels && self.table.terms.has_earlier_deliveries();
         match alone.or_else(|| labels.judge_in_row(at, cells)) {
             Some(standing) => Ok(standing),
+            None if let Some(moved) = labels.move_of(at, cells) => {
+                let (patient, site) = (head.patient.unwrap_or(0), self.table.site(head.record, at));
+                self.totals.findings.census.drifts.note_move(patient, moved, site);
+                Ok(Standing::Stated)
+            }
             None if cell.label == cell.raw => Err(Fault::Revealed),
             None if may_be_earlier && labels.is_attribute(at) => Ok(Standing::Stated),
             None if self.table.takes_lowest(at) && may_be_lower(cell) => {

@@ -7,6 +7,7 @@ use medveil_treatment::labels::may_omit_rows;
 use super::derive::{Block, DerivedBlock};
 use super::{Table, Totals};
 use crate::census::{Claim, Fact};
+use crate::labels::RowLabels;
 use crate::proof::Fault;
 use crate::{Findings, Scope};
 
@@ -122,6 +123,11 @@ impl Block<'_> {
                 findings.census.claim(Claim::Follows { patient, visit }, path, record);
             }
             _ => {}
+        }
+
+        // The stay of a withheld row may still have been recoded.
+        if self.table.labels.as_ref().is_some_and(RowLabels::has_stays) {
+            findings.census.drifts.note_stay(patient.unwrap_or(0), None);
         }
 
         // An omitted entry has no budget, so it must not excuse other records.

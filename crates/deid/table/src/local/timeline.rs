@@ -10,7 +10,7 @@ use medveil_deid_core::cell::identity;
 use medveil_deid_core::code::calendar::{Date, Local, Order, Parsed};
 use medveil_schema::ValueType;
 use medveil_schema::dates::{day_of, decimal_year, is_placeholder, ticks_per_day};
-use medveil_treatment::labels::MOST_DRIFT;
+use medveil_treatment::labels::{MOST_DRIFT, NEWEST};
 
 use super::runs::{RunTexts, runs};
 use super::stay::StayColumns;
@@ -134,9 +134,6 @@ fn form(binding: &Binding, at: usize) -> (ValueType, Order) {
     let value_type = binding.model.as_ref().map(|model| model.table.columns[at].value_type);
     (value_type.unwrap_or_default(), binding.date_orders.get(at).copied().unwrap_or_default())
 }
-
-/// The latest year that two digits mean.
-const NEWEST: i32 = 2049;
 
 /// A cell with a date that can move.
 struct DateCell<'a> {

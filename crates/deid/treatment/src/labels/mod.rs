@@ -20,6 +20,9 @@ pub const NO_DATE: &str = "1900-01-01";
 /// A date that would move with a recoded stay by more days is removed.
 pub const MOST_DRIFT: i32 = 365;
 
+/// The latest year that two digits mean in a date that moves.
+pub const NEWEST: i32 = 2049;
+
 /// Unless the study says otherwise, one of so many patients may wait for a better class.
 pub const ONE_MAY_WAIT_IN: usize = 50;
 

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 
 use medveil_checker::Fault;
 use medveil_decisions::{Decision, Withheld};
+use medveil_deid_core::code::calendar::Date;
 
 use super::{Case, Forgery};
 use crate::study_record::plan;
@@ -221,6 +222,44 @@ fn no_decision_lets_a_date_stay_unshifted() {
     assert!(!forgery.faults().is_empty());
     forgery.decisions(RESULTS, 0).push(Decision::SharedDay { place });
     assert!(forgery.faults().contains(&Fault::Decision));
+}
+
+/// Each patient has a stay, and a visit long after it. The last `outpatients` stay no night.
+fn recoded_stays(count: i32, outpatients: i32) -> Case {
+    let date = |days: i32| Date::from_day_number(day_number("2019-01-01") + days).unwrap().to_iso();
+    let mut visits = "patient_id,sex,admission_date,discharge_date\n".to_owned();
+    let mut results = "patient_id,result_date,result_value\n".to_owned();
+    for at in 0..count {
+        let start = 400 + at * 7 % 700;
+        let days = if at < count - outpatients { 1 + at * 13 % 170 } else { 0 };
+        let sex = ["F", "M"][at as usize % 2];
+        writeln!(visits, "P73{at:04},{sex},{},{}", date(start), date(start + days)).unwrap();
+        writeln!(results, "P73{at:04},{},{}", date(start + 200), value_of(at as u64)).unwrap();
+    }
+    Case::new(plan("gbt-37964-controlled"), &[("visits.csv", visits), (RESULTS, results)])
+}
+
+fn day_number(date: &str) -> i32 {
+    Date::parse(date).unwrap().date.day_number()
+}
+
+#[test]
+fn a_date_moves_no_further_than_the_stays_of_its_patient_have_changed() {
+    let case = recoded_stays(200, 40);
+    assert!(case.forge().proof().stated > 0, "no date has moved");
+
+    let date = case.forge().column(RESULTS, "result_date");
+    let later = |cell: &str| Date::from_day_number(day_number(cell) + 3).unwrap().to_iso();
+    let edits: [&dyn Fn(&str) -> String; 2] = [&later, &|_| "Castellano".to_owned()];
+    for edit in edits {
+        let forgery = case.forge();
+        forgery.edit_rows(RESULTS, |rows| {
+            let mut dated = rows.iter_mut().filter(|row| !row[date].is_empty());
+            let row = dated.find(|row| (160..200).any(|at| row.contains(&value_of(at)))).unwrap();
+            row[date] = edit(&row[date]);
+        });
+        assert_eq!(forgery.faults(), BTreeSet::from([Fault::Label]));
+    }
 }
 
 #[test]
