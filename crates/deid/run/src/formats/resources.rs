@@ -123,10 +123,11 @@ impl FileFormat for FhirFiles {
         sources: &[&Source],
         job: &Job<'_>,
     ) -> Result<Option<Box<dyn FormatReading>>, DatasetError> {
-        // A run without any trait to recode leaves its resources as the rules release them.
+        // A node's part may be outside its recoded release, which only a patient's trait rules out.
         let (plan, study) = (request.plan, request.study);
         let is_recoded = plan.recodes_locally()
-            && has_traits(sources, &FhirRules::new(plan, study, true)?, job)?;
+            && (!request.is_partial()
+                || has_traits(sources, &FhirRules::new(plan, study, true)?, job)?);
         let mut rules = FhirRules::new(plan, study, is_recoded)?;
         rules.follow(resolve(sources, &rules, job)?);
         Ok(Some(Box::new(ResourceReading {

@@ -101,7 +101,6 @@ impl<'a> Recoding<'a> {
             .observe(&tables, schema.request().plan)
             .map_err(|error| fault_of_all(&schema.sources.files, error))?;
         self.succession.end_observing(&mut self.bound.tables.shared, &self.rows)?;
-        let has_tables = !tables.is_empty();
         let mut local = self.tighten(Recoder::new(tables), rehearse)?;
         self.succession.note_columns(schema.extract.schema().tables(), &local);
         self.labels = Labels::new(&local, self.visits.take().as_ref(), self.succession.labelling())
@@ -109,7 +108,8 @@ impl<'a> Recoding<'a> {
         self.rows = FlatRecords::default();
         let formats = self.bound.formats.recodable();
         for ((name, patients), (_, format)) in self.others.drain(..).zip(formats) {
-            if has_tables && local.refusals().is_empty() {
+            // Even where no patient has a trait, other resources may repeat those of theirs.
+            if local.refusals().is_empty() {
                 let found = local.take(&title(name));
                 let recoded = patients.apply(found.as_ref(), format, &schema.request())?;
                 self.of_formats.insert(name, recoded);

@@ -229,8 +229,9 @@ fn what_repeats_a_recoded_trait_cannot_be_restored() {
     let mut files = export();
     files.push(("RelatedPerson.ndjson", lines([relative])));
 
-    // Without patients nothing is recoded, and the rule alone decides about the birth.
-    Case::new(plan("research-cohort"), &files[2..]);
+    // No class hides the birth if the export lacks the patients.
+    let alone = Case::new(plan("research-cohort"), &files[2..]);
+    assert!(!alone.forge().text(files[2].0).contains("birthDate"));
 
     let case = Case::new(plan("research-cohort"), &files);
     let forgery = case.forge();
