@@ -415,7 +415,7 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
                  \n  medveil verify release/receipt.json --raw extract/ --key hospital.key\
                  \n  medveil verify dataset.evidence --genesis genesis.toml",
             ),
-            ("file", "回执文件，或账本的证据文件"),
+            ("file", "发布包或其回执，或账本的证据文件"),
             ("genesis", "证据所属链的创世文件：核验只依赖它"),
             ("raw", "原始数据，须与当时处理的输入相同"),
             ("seed", "当时指定的种子（如有）"),

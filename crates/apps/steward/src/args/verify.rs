@@ -10,7 +10,7 @@ use super::{DatabaseArgs, RunArgs};
 /// `medveil verify`.
 #[derive(Args, Debug)]
 pub struct VerifyArgs {
-    /// A receipt or a ledger evidence file
+    /// A release or its receipt, or a ledger evidence file
     pub file: PathBuf,
     /// The genesis file: the trust root for ledger evidence
     #[arg(long, value_name = "FILE", conflicts_with_all = ["raw", "key"])]

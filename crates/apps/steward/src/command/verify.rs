@@ -39,7 +39,9 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
         None => console.text("checking the files", "正在核对文件"),
     });
     let job = job(&args.run, &cancelled, &progress);
-    let verified = dataset::verify(&args.file, raw.as_ref(), &job);
+    let receipt =
+        if args.file.is_dir() { args.file.join("receipt.json") } else { args.file.clone() };
+    let verified = dataset::verify(&receipt, raw.as_ref(), &job);
     spinner.finish_and_clear();
     let result = verified?;
     let verdict = verdict(&result);
@@ -132,7 +134,7 @@ fn verdict(result: &Verification) -> Result<(), Failure> {
             3,
             message!(
                 "study.record",
-                "nothing is wrong, but only the study's record shows who had withdrawn; put the \
+                "nothing was found false, but only the study's record shows who had withdrawn; put the \
                  key's `.studies` folder beside it, and verify again",
                 "未发现问题，但只有研究记录能说明哪些患者已退出；\
                  请将 `.studies` 文件夹放回密钥旁，再重新核验"
@@ -142,7 +144,7 @@ fn verdict(result: &Verification) -> Result<(), Failure> {
             3,
             message!(
                 "verify.other_version",
-                "nothing is wrong, but what {engine} has recorded leaves values unproved: \
+                "nothing was found false, but what {engine} has recorded leaves values unproved: \
                  {unproved}; that version can verify them",
                 "未发现问题，但 {engine} 留下的记录不足以证明其中 {unproved} 个取值；可用该版本核验"
             ),

@@ -131,6 +131,11 @@ fn another_key_is_named() {
 }
 
 #[test]
+fn the_folder_of_a_release_stands_for_its_receipt() {
+    released().ok(&["verify", "out", "--key", "k.key", "--raw", RAW[0], RAW[1]]);
+}
+
+#[test]
 fn another_seed_is_named() {
     let home = released();
     let seed = "5".repeat(64);
