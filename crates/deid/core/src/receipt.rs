@@ -117,9 +117,9 @@ pub struct Receipt {
     /// The root over the run's decisions. Only a receipt in [`FORMAT_V1`] has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub decisions_root: Option<HexHash>,
-    /// SHA-256 of each file of the data dictionary, by its name. Empty in [`FORMAT_V1`].
+    /// SHA-256 of the data dictionary's files and of packed ones, by name. Empty in [`FORMAT_V1`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub dictionary_sha256: BTreeMap<String, HexHash>,
+    pub file_sha256: BTreeMap<String, HexHash>,
     /// The risk figures before and after.
     pub risk: Value,
     /// The utility figures.
@@ -209,8 +209,8 @@ pub struct Draft<'a> {
     pub earlier: Option<Earlier>,
     /// The root over the run's decisions.
     pub decisions_root: Hash,
-    /// SHA-256 of each file of the data dictionary, by its name.
-    pub dictionary_sha256: BTreeMap<String, HexHash>,
+    /// SHA-256 of the data dictionary's files and of packed ones, by name.
+    pub file_sha256: BTreeMap<String, HexHash>,
 }
 
 impl Draft<'_> {
@@ -235,7 +235,7 @@ impl Draft<'_> {
             input_root: dataset_root(suite, &self.files, |file| &file.input),
             output_root: dataset_root(suite, &self.files, |file| &file.output),
             decisions_root: Some(HexHash(self.decisions_root)),
-            dictionary_sha256: self.dictionary_sha256,
+            file_sha256: self.file_sha256,
             files: self.files,
             risk: self.risk,
             utility: schema::add_to(self.utility, self.study),
@@ -322,8 +322,8 @@ pub enum Contradiction {
     #[coded("verify.key", "该密钥不是生成回执时所用的密钥")]
     Key,
     /// The receipt was made with another seed.
-    #[error("the seed is not the one that the receipt was made with")]
-    #[coded("verify.seed", "该种子不是生成回执时所用的种子")]
+    #[error("the seed is not the one that the receipt was made with; check `--seed`")]
+    #[coded("verify.seed", "该种子不是生成回执时所用的种子，请检查 `--seed`")]
     Seed,
     /// The receipt was made with another list of known people, or without one.
     #[error("`--known` must name the list that the run had, and be left out if it had none")]
@@ -510,7 +510,7 @@ mod tests {
             linked: Vec::new(),
             earlier: None,
             decisions_root: [2; 32],
-            dictionary_sha256: [("data-dictionary.md".to_owned(), HexHash([5; 32]))].into(),
+            file_sha256: [("data-dictionary.md".to_owned(), HexHash([5; 32]))].into(),
         }
         .seal()
     }
@@ -545,10 +545,10 @@ mod tests {
     #[test]
     fn the_key_holder_notices_another_root_of_decisions_or_digest_of_the_dictionary() {
         let decisions_root = Some(HexHash([9; 32]));
-        let dictionary_sha256 = [("data-dictionary.md".to_owned(), HexHash([9; 32]))].into();
+        let file_sha256 = [("data-dictionary.md".to_owned(), HexHash([9; 32]))].into();
         for edited in [
             Receipt { decisions_root, ..receipt() },
-            Receipt { dictionary_sha256, ..receipt() },
+            Receipt { file_sha256, ..receipt() },
             Receipt { format: FORMAT_V1.to_owned(), ..receipt() },
         ] {
             assert_eq!(edited.contradictions_under(&key(), &study()), [Contradiction::Mac]);

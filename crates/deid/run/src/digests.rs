@@ -1,38 +1,43 @@
-//! Binds the files of the data dictionary to the receipt.
+//! Binds the files that the roots of their records do not cover wholly.
 //!
-//! An analyst takes the bounds of bands and the meaning of dates from them, so an edit misleads as
-//! much as one of the data.
+//! An analyst takes the bounds of bands and the meaning of dates from the data dictionary, so an
+//! edit misleads as much as one of the data. A workbook or a compressed file has room beside its
+//! records, such as a further sheet.
 
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
-use medveil_deid_core::receipt::{FORMAT_V1, HexHash, Receipt};
+use medveil_deid_core::receipt::{FORMAT_V1, FileReceipt, HexHash, Receipt};
 use medveil_errors::{Message, message};
+use medveil_platform::paths;
 use sha2::{Digest as _, Sha256};
 
-use super::{BANDS, FILE};
+use crate::dictionary::{BANDS, FILE};
 use crate::error::DatasetError;
+use crate::packing::Packing;
+use crate::receipt_path::is_inside;
 
-/// The digests of the files of the dictionary that `folder` has.
-pub(crate) fn digests(folder: &Path) -> Result<BTreeMap<String, HexHash>, DatasetError> {
+/// The digests of the data dictionary and the packed files in `folder`.
+pub(crate) fn of_release(
+    files: &[FileReceipt],
+    folder: &Path,
+) -> Result<BTreeMap<String, HexHash>, DatasetError> {
     let mut digests = BTreeMap::new();
-    for name in [FILE, BANDS] {
-        let path = folder.join(name);
-        match digest(&path) {
-            Ok(digest) => digests.insert(name.to_owned(), digest),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-            Err(error) => {
-                return Err(DatasetError::File { file: path.display().to_string(), error });
-            }
-        };
+    for name in names(files) {
+        let path = paths::join(folder, name);
+        // A folder of images may be named like the archive that it came from.
+        if !path.is_file() {
+            continue;
+        }
+        let failed = |error| DatasetError::File { file: path.display().to_string(), error };
+        digests.insert(name.to_owned(), digest(&path).map_err(failed)?);
     }
     Ok(digests)
 }
 
-/// How the dictionary in `folder` differs from that of the receipt. `None` if the receipt binds
-/// none.
+/// How the files in `folder` differ from those of the receipt. `None` if the receipt binds none.
 pub(crate) fn differences(
     receipt: &Receipt,
     folder: &Path,
@@ -41,11 +46,10 @@ pub(crate) fn differences(
         return Ok(None);
     }
 
-    // The receipt's names are never used as paths, since they could lead anywhere.
-    let found = digests(folder)?;
+    let found = of_release(&receipt.files, folder)?;
     let mut differences = Vec::new();
-    for name in [FILE, BANDS] {
-        differences.push(match (receipt.dictionary_sha256.get(name), found.get(name)) {
+    for name in names(&receipt.files) {
+        differences.push(match (receipt.file_sha256.get(name), found.get(name)) {
             (bound, found) if bound == found => continue,
             (None, _) => {
                 message!("verify.extra_file", "{name} is not in the receipt", "回执中没有 {name}")
@@ -55,6 +59,13 @@ pub(crate) fn differences(
         });
     }
     Ok(Some(differences))
+}
+
+fn names(files: &[FileReceipt]) -> impl Iterator<Item = &str> {
+    // The paths of a forged receipt could lead anywhere.
+    let paths = files.iter().map(|file| file.path.as_str()).filter(|path| is_inside(path));
+    let packed = paths.filter(|path| Packing::of_name(Path::new(path)) != Packing::Plain);
+    [FILE, BANDS].into_iter().chain(packed)
 }
 
 fn digest(path: &Path) -> io::Result<HexHash> {

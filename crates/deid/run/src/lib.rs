@@ -42,6 +42,7 @@ pub mod copies;
 mod decisions;
 mod deidentify;
 mod dictionary;
+mod digests;
 mod discovery;
 mod distinct;
 mod earlier;

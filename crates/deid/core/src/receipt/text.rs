@@ -21,8 +21,8 @@ impl Receipt {
             FORMAT if receipt.decisions_root.is_none() => {
                 Err(ReceiptError::Incomplete { field: "decisions_root" })
             }
-            FORMAT if receipt.dictionary_sha256.is_empty() => {
-                Err(ReceiptError::Incomplete { field: "dictionary_sha256" })
+            FORMAT if receipt.file_sha256.is_empty() => {
+                Err(ReceiptError::Incomplete { field: "file_sha256" })
             }
             FORMAT | FORMAT_V1 => Ok(receipt),
             _ => Err(ReceiptError::Format),
@@ -117,9 +117,9 @@ mod tests {
         let error = Receipt::parse(&undecided.to_text()).unwrap_err();
         assert_eq!(error, ReceiptError::Incomplete { field: "decisions_root" });
 
-        let unbound = Receipt { dictionary_sha256: BTreeMap::new(), ..receipt() };
+        let unbound = Receipt { file_sha256: BTreeMap::new(), ..receipt() };
         let error = Receipt::parse(&unbound.to_text()).unwrap_err();
-        assert_eq!(error, ReceiptError::Incomplete { field: "dictionary_sha256" });
+        assert_eq!(error, ReceiptError::Incomplete { field: "file_sha256" });
 
         let old = Receipt { format: FORMAT_V1.to_owned(), decisions_root: None, ..unbound };
         assert_eq!(Receipt::parse(&old.to_text()).unwrap(), old);

@@ -1,7 +1,6 @@
 //! The data dictionary of a release: each variable, what was done to it, and what is left of it.
 
 mod bands;
-pub(crate) mod binding;
 mod records;
 
 use std::collections::BTreeMap;

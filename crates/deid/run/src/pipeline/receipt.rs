@@ -9,7 +9,7 @@ use crate::error::DatasetError;
 use crate::request::{Figures, Released, RunOutcome};
 use crate::study_record::StudyRecord;
 use crate::terms::checkpoint_mask;
-use crate::{decisions, dictionary, layouts, registered, residual, stage, verify};
+use crate::{decisions, digests, layouts, registered, residual, stage, verify};
 
 pub(super) fn seal(
     check: Check<'_>,
@@ -46,7 +46,7 @@ pub(super) fn seal(
         linked,
         earlier,
         decisions_root: check.decisions.root,
-        dictionary_sha256: dictionary::binding::digests(folder)?,
+        file_sha256: digests::of_release(&files, folder)?,
     }
     .seal();
     let report = report.bound_to(receipt.input_root, receipt.output_root);

@@ -156,8 +156,11 @@ pub fn verify(
         contradictions.iter().map(Coded::to_message).collect(),
     );
     check_outputs(&receipt, folder, job, &mut result)?;
-    if let Some(differences) = crate::dictionary::binding::differences(&receipt, folder)? {
-        let title = phrase!("the data dictionary is that of the receipt", "数据字典与回执一致");
+    if let Some(differences) = crate::digests::differences(&receipt, folder)? {
+        let title = phrase!(
+            "the data dictionary and the packed files are those of the receipt",
+            "数据字典、工作簿和压缩文件与回执一致"
+        );
         result.add(title, differences);
     }
     let Some(raw) = raw else { return Ok(result) };
@@ -168,9 +171,11 @@ pub fn verify(
         phrase!("key, seed and authentication code fit", "密钥、种子和认证码相符"),
         contradictions.iter().map(Coded::to_message).collect(),
     );
-    if contradictions.iter().any(|found| matches!(found, Contradiction::Key | Contradiction::Known))
-    {
-        // Another key or list makes another release of the same data, so nothing more can be
+    let is_other_secret = |found: &Contradiction| {
+        matches!(found, Contradiction::Key | Contradiction::Seed | Contradiction::Known)
+    };
+    if contradictions.iter().any(is_other_secret) {
+        // Another key, seed or list makes another release of the same data, so nothing more can be
         // checked.
     } else if !receipt.has_roster_of(&study) {
         result.add(

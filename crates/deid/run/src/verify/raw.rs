@@ -293,15 +293,13 @@ fn report(receipt: &Receipt, proof: &Proof, result: &mut Verification) {
 pub(super) fn contradiction(
     Contradiction { file, record, place, fault }: &Contradiction,
 ) -> Message {
-    // The lines of NDJSON are numbered from 1, and all other records from 0.
-    let has_lines = Format::FhirNdjson
-        .facts()
-        .endings
-        .iter()
-        .any(|ending| file.contains(&format!(".{ending}")));
+    // FHIR's records are numbered from 1, and all others from 0.
+    let mut endings =
+        [Format::FhirNdjson, Format::FhirJson].map(|own| own.facts().endings).concat();
+    endings.retain(|ending| file.contains(&format!(".{ending}")));
     let mut site = Message::verbatim(file.clone());
     if let Some(record) = record {
-        let number = record + u64::from(!has_lines);
+        let number = record + u64::from(endings.is_empty());
         site = phrase!(
             "{site}, record {number} of the raw data",
             "{site}，原始数据第 {number} 条记录"

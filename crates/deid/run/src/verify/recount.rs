@@ -15,6 +15,11 @@ pub(super) fn miscounted<'a>(
     is_published: bool,
 ) -> Option<&'a str> {
     let found: Vec<Counts> = match proof.recounts.get(&file.path)? {
+        Recount::Columns(_)
+            if file.input.records.checked_sub(file.dropped) != Some(file.output.records) =>
+        {
+            return Some("dropped");
+        }
         Recount::Columns(columns) => columns.iter().map(|column| column.to_counts(0)).collect(),
         Recount::Unknown => return None,
         Recount::Rules(rules) => {

@@ -148,6 +148,28 @@ fn each_table_of_a_workbook_is_one_of_the_release() {
 }
 
 #[test]
+fn a_sheet_that_is_added_to_a_released_workbook_is_found() {
+    let home = Home::new();
+    let book = home.workbook("visits.xlsx", &[("Visits", &|sheet| visits(sheet, 0, 0))]);
+    home.release(&book, "out");
+
+    let released = home.text("out/visits.xlsx");
+    let copy = |sheet: &mut Worksheet| {
+        for (row, line) in (0..).zip(released.lines()) {
+            sheet
+                .write_row(row, 0, line.splitn(4, ',').map(|cell| cell.trim_matches('"')))
+                .unwrap();
+        }
+    };
+    let name = |sheet: &mut Worksheet| _ = sheet.write_string(0, 0, "Ottilie Okonkwo").unwrap();
+    home.workbook("out/visits.xlsx", &[("Visits", &copy), ("Names", &name)]);
+    assert_eq!(home.text("out/visits.xlsx"), released);
+
+    let receipt = home.path("out/receipt.json");
+    assert!(!verify(&receipt, None, &runs::job(&AtomicBool::new(false))).unwrap().holds());
+}
+
+#[test]
 fn compressed_files_are_released_compressed() {
     let home = Home::new();
     std::fs::write(home.path("visits.csv"), CSV).unwrap();

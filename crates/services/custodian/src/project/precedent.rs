@@ -374,7 +374,7 @@ fn receipt_on_ledger(posted: &Release, plan: &Plan) -> Receipt {
         input_root: [0; 32],
         output_root: posted.figures.root.0,
         decisions_root: None,
-        dictionary_sha256: BTreeMap::new(),
+        file_sha256: BTreeMap::new(),
         risk: Value::Null,
         utility: Value::Null,
         linked: Vec::new(),
