@@ -366,7 +366,7 @@ impl Receipt {
         BTreeSet::deserialize(&self.run_entries()[COMMON_DAYS]).unwrap_or_default()
     }
 
-    /// The study for checking the release, with its schema and the day for which ages were computed.
+    /// The study for checking the release, with its schema and the day on which ages are taken.
     pub fn study_of(&self, key: &MasterKey, seed: Option<[u8; 32]>) -> Study {
         let study = Study::new(key, &self.study, self.suite, seed)
             .following(self.precedent())

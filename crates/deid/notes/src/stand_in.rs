@@ -375,8 +375,9 @@ mod tests {
     fn surrogates_never_change() {
         use Kind::{Address, Email, EventDate, Geography, Institution, PersonName, Phone};
 
-        let pieces = "Mary O'Neill|John Smith|王桂林|欧阳国英|12 Elm Street|Boston|广东省|深圳市|南山区|\
-            杭州市西湖区文三路9号|Mercy Hospital|第一人民医院|ann@mail.test|617-555-0142|2024-03-05";
+        let pieces = "Mary O'Neill|John Smith|王桂林|欧阳国英|12 Elm Street|Boston|\
+            广东省|深圳市|南山区|杭州市西湖区文三路9号|Mercy Hospital|第一人民医院|\
+            ann@mail.test|617-555-0142|2024-03-05";
         let mut digest = 0_u64;
         for piece in pieces.split('|') {
             for kind in [PersonName, Address, Geography, Institution, Email, Phone, EventDate] {

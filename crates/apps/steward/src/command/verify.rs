@@ -134,8 +134,8 @@ fn verdict(result: &Verification) -> Result<(), Failure> {
             3,
             message!(
                 "study.record",
-                "nothing was found false, but only the study's record shows who had withdrawn; put the \
-                 key's `.studies` folder beside it, and verify again",
+                "nothing was found false, but only the study's record shows who had withdrawn; \
+                 put the key's `.studies` folder beside it, and verify again",
                 "未发现问题，但只有研究记录能说明哪些患者已退出；\
                  请将 `.studies` 文件夹放回密钥旁，再重新核验"
             ),
