@@ -9,7 +9,7 @@
 set -euo pipefail
 
 # These report CPU time, so other work on the machine disturbs them little.
-by_cpu_time=(extracts pooling formats quality adult computation delivery)
+by_cpu_time=(extracts pooling formats checks quality adult computation delivery)
 # These report waiting times and rates, and need an idle machine.
 by_wall_time=(speed tables ledger faults consents release referral enclave custody backups streams
   drills soak idle ageing)
@@ -41,6 +41,23 @@ section_formats() {
   measure bench hl7 --size 100MB
   measure bench dicom --size 160MB
   measure bench text
+}
+
+section_checks() {
+  local input plan format patients options=(--key key --memory 64M)
+  medveil key new --out key >/dev/null
+  for input in csv:10000 csv:100000 fhir:2000 fhir:20000 hl7v2:3000 hl7v2:30000 dicom:100 dicom:1000; do
+    format=${input%:*} patients=${input#*:}
+    medveil synth --patients "$patients" --seed 1 --formats "$format" --out raw >/dev/null
+    for plan in research-cohort hipaa-safe-harbor; do
+      medveil review raw --plan "$plan" --schema "$plan.toml" \
+        --by steward --set unanswered=keep --confirm all >/dev/null
+      measure deid raw --plan "$plan" --schema "$plan.toml" "${options[@]}" --out "$plan"
+      measure verify "$plan/receipt.json" --raw raw "${options[@]}"
+      rm -r "$plan"*
+    done
+    rm -r raw
+  done
 }
 
 section_quality() {
