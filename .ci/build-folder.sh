@@ -28,12 +28,11 @@ enter_build_folder() {
 # Starts the first build with the third-party crates that a developer has compiled. Their sources
 # never change, unlike those of the workspace:  copy_dependencies FROM TO
 copy_dependencies() {
-  [[ -d $1/.fingerprint && ! -e $2 ]] || return 0
+  [[ -d $1/build && ! -e $2 ]] || return 0
   echo "copying compiled dependencies from $1"
   rm -rf "$2.partial"
-  if flock "$1/.cargo-lock" rsync --archive --hard-links --exclude='*medveil*' \
-    --include='/deps/lib*' --include='/deps/*.d' --exclude='/deps/*' \
-    "$1"/{.fingerprint,build,deps} "$2.partial"; then
+  if flock "$1/.cargo-build-lock" rsync --archive --hard-links --exclude='/build/medveil*' \
+    "$1/build" "$2.partial"; then
     mv "$2.partial" "$2"
   else
     rm -rf "$2.partial"
@@ -42,8 +41,8 @@ copy_dependencies() {
 
 # After the clock was set back, a build would seem newer than the changes that follow it.
 forget_future_builds() {
-  local stamp
-  for stamp in "$CARGO_TARGET_DIR"/{*,*/*}/.fingerprint; do
-    [[ ! -d $stamp || -z $(find "$stamp" -newermt now -print -quit) ]] || rm -rf "$stamp"/medveil-*
+  local build
+  for build in "$CARGO_TARGET_DIR"/{*,*/*}/build; do
+    [[ ! -d $build || -z $(find "$build" -newermt now -print -quit) ]] || rm -rf "$build"/medveil*
   done
 }

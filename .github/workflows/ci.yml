@@ -32,7 +32,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The gate installs Debian packages, and makes namespaces for sandboxes and separate hosts.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init --privileged --shm-size=1g
       volumes:
         - /usr/local/lib/android:/unused/android
@@ -54,7 +54,7 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -96,7 +96,7 @@ jobs:
           persist-credentials: false
       - if: runner.os == 'Linux'
         run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
-      - run: rustup default 1.95
+      - run: rustup default 1.100
       - uses: Swatinem/rust-cache@v2
       - run: cargo fetch --locked
       - run: cargo run --locked -p medveil-steward -- quickstart
@@ -124,7 +124,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: rustup default 1.95
+      - run: rustup default 1.100
       - if: contains(matrix.target, 'windows')
         run: sudo apt-get update && sudo apt-get install -y gcc-mingw-w64-x86-64-win32
       - run: packaging/package.sh release target/packages ${{ matrix.target }}
@@ -162,7 +162,7 @@ jobs:
             install: unzip packages-*-windows-*/*.zip -d installed
             program: installed/medveil-steward.exe
           - os: macos-15
-            install: rustup default 1.95 && cargo build --locked -p medveil-steward
+            install: rustup default 1.100 && cargo build --locked -p medveil-steward
             program: target/debug/medveil-steward
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60

@@ -6,7 +6,7 @@ use foldhash::{HashMap, HashSet};
 use medveil_anonymity::utility::Column;
 use medveil_errors::phrase;
 use medveil_identifiers::cell;
-use rusqlite::types::{ToSqlOutput, Value as SqlValue, ValueRef};
+use rusqlite::types::{Value as SqlValue, ValueRef};
 
 use crate::definition::{AnalysisSet, Exclusion, MAX_MAGNITUDE, Missing, TableView, Variable};
 use crate::error::CohortError;
@@ -175,7 +175,7 @@ impl<'a> GroupedTable<'a> {
         for row in self.rows(patient) {
             for (at, (column_type, column)) in self.columns.iter().enumerate() {
                 let value = to_sql(*column_type, column.get(*row), keys);
-                loader.insert.raw_bind_parameter(at + 1, ToSqlOutput::Borrowed(value))?;
+                loader.insert.raw_bind_parameter(at + 1, value)?;
             }
             loader.insert.raw_execute()?;
         }

@@ -1,6 +1,6 @@
 //! The report that leaves with approved outputs, and the parts that it shares with a review.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_page::{name, say};
 use medveil_words::{Language, Text};
 
@@ -63,7 +63,7 @@ pub(crate) fn render(statement: &Statement, files: &Files, host: &str, first: La
 }
 
 /// A whole file as a table or as text, if wished with its small counts marked.
-pub fn file(file_name: &str, text: &str, marks_counts: bool) -> Markup {
+pub fn file(file_name: &str, text: &str, marks_counts: bool) -> Html {
     html! {
         @if let Some(rows) = check::rows(file_name, text) {
             div .scroll tabindex="0" { table {
@@ -81,7 +81,7 @@ pub fn file(file_name: &str, text: &str, marks_counts: bool) -> Markup {
 }
 
 /// A text in both languages.
-pub fn both(text: Text) -> Markup {
+pub fn both(text: Text) -> Html {
     say(text.en, text.zh)
 }
 
@@ -102,11 +102,11 @@ pub fn outcome(outcome: Outcome) -> Text {
     }
 }
 
-fn marked(text: &str, marks_counts: bool) -> Markup {
+fn marked(text: &str, marks_counts: bool) -> Html {
     html! { @if marks_counts && has_small_count(text) { mark { (text) } } @else { (text) } }
 }
 
-fn run_facts(statement: &Statement, run: &RunRecord) -> Markup {
+fn run_facts(statement: &Statement, run: &RunRecord) -> Html {
     let reviewers = html! {
         @for it in &run.approvals { div { (name(&it.reviewer)) " · " (it.day) } }
     };
@@ -122,7 +122,7 @@ fn run_facts(statement: &Statement, run: &RunRecord) -> Markup {
     }
 }
 
-fn delivery_facts(delivery: &Delivery) -> Markup {
+fn delivery_facts(delivery: &Delivery) -> Html {
     html! {
         h3 { (say("Delivery ", "数据批次 ")) (delivery.number) " · " (delivery.day) }
         @if !delivery.inexact.is_empty() {
@@ -140,7 +140,7 @@ fn delivery_facts(delivery: &Delivery) -> Markup {
     }
 }
 
-fn folder(files: &Files, prefix: &str) -> Markup {
+fn folder(files: &Files, prefix: &str) -> Html {
     html! {
         @for (path, text) in files.iter().filter(|(path, _)| path.starts_with(prefix)) {
             h3 { (name(path)) }
@@ -150,6 +150,6 @@ fn folder(files: &Files, prefix: &str) -> Markup {
     }
 }
 
-fn fact(en: &str, zh: &str, value: &Markup) -> Markup {
+fn fact(en: &str, zh: &str, value: &Html) -> Html {
     html! { div { dt { (say(en, zh)) } dd { (value) } } }
 }

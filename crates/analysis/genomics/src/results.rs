@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_report::html::{name, say};
 use serde::Serialize;
 
@@ -98,7 +98,7 @@ impl<'a> Results<'a> {
     }
 
     /// The chart, the smallest p-values, and the beginning of the method.
-    pub(crate) fn findings(&self) -> Markup {
+    pub(crate) fn findings(&self) -> Html {
         let (ranked, limit) = (self.ranked(), self.limit());
         let (all, tested) = (self.0.len(), ranked.len());
         let below = ranked.iter().filter(|(_, p)| *p < limit).count();
@@ -157,7 +157,7 @@ impl<'a> Results<'a> {
         }
     }
 
-    fn chart(&self) -> Markup {
+    fn chart(&self) -> Html {
         let height = |p: f64| -p.max(1e-300).log10();
         let limit = self.limit();
         let top =

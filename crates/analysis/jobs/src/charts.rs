@@ -1,6 +1,6 @@
 //! The charts of an answer. Each has a title and labelled axes, and repeats figures from a table.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_report::html::say;
 use medveil_words::{Words, words};
 use unicode_width::UnicodeWidthChar as _;
@@ -14,7 +14,7 @@ use crate::survival::{Curve, Point};
 use crate::table::{Cell, Figures, Table};
 
 /// The patients in the groups of a table's first column.
-pub(crate) fn bars(table: &Table) -> Markup {
+pub(crate) fn bars(table: &Table) -> Html {
     let bar = |cell: &Cell| {
         let [Some(group), rest @ ..] = &cell.by[..] else { return None };
         let patients = match &cell.figures {
@@ -50,7 +50,7 @@ pub(crate) fn bars(table: &Table) -> Markup {
 }
 
 /// The coefficients other than the intercept.
-pub(crate) fn forest(all: &[Coefficient]) -> Markup {
+pub(crate) fn forest(all: &[Coefficient]) -> Html {
     let term = |of: &Coefficient| {
         let group = of.group.as_ref().map(|(group, _)| format!(": {group}")).unwrap_or_default();
         let at = |side: f64| of.estimate + side * NORMAL_95 * of.standard_error;
@@ -83,7 +83,7 @@ pub(crate) fn forest(all: &[Coefficient]) -> Markup {
 
 /// Kaplan-Meier estimates with their confidence intervals, at the times that all groups share.
 /// Survival between two points is not published, so no line joins them.
-pub(crate) fn survival(curves: &[Curve], inference: &Inference, time: Option<&Time>) -> Markup {
+pub(crate) fn survival(curves: &[Curve], inference: &Inference, time: Option<&Time>) -> Html {
     let is_shared = |point: &Point| {
         curves.iter().all(|curve| curve.points.iter().any(|other| other.time == point.time))
     };
@@ -123,7 +123,7 @@ pub(crate) fn survival(curves: &[Curve], inference: &Inference, time: Option<&Ti
 }
 
 /// The training loss in each round.
-pub(crate) fn loss(model: &Model) -> Markup {
+pub(crate) fn loss(model: &Model) -> Html {
     let losses = model.rounds.iter().map(|round| round.loss);
     let (x, y) = plot(model.rounds.len().max(5) as f64, losses.clone().fold(1e-9, f64::max));
     let points = (1_u32..).zip(losses).map(|(at, loss)| (x.at(at.into()), y.at(loss)));
@@ -164,7 +164,7 @@ impl Scale {
         values.map(move |value| (self.at(value), plain(format!("{value:.places$}"))))
     }
 
-    fn horizontal(&self, y: f64, title: &Words) -> Markup {
+    fn horizontal(&self, y: f64, title: &Words) -> Html {
         let [from, to] = self.pixels;
         html! {
             (rule(&format!("M{from} {y} H{to}")))
@@ -175,7 +175,7 @@ impl Scale {
         }
     }
 
-    fn vertical(&self, x: f64, title: &Words) -> Markup {
+    fn vertical(&self, x: f64, title: &Words) -> Html {
         let [from, to] = self.pixels;
         html! {
             (rule(&format!("M{x} {from} V{to}")))
@@ -194,7 +194,7 @@ fn plot(right: f64, top: f64) -> (Scale, Scale) {
 }
 
 /// On a phone the chart scrolls, so that its labels keep their size.
-fn chart(title: &Words, [width, height]: [f64; 2], content: &Markup) -> Markup {
+fn chart(title: &Words, [width, height]: [f64; 2], content: &Html) -> Html {
     html! {
         h3 { (say(&title.en, &title.zh)) }
         div .scroll tabindex="0" {
@@ -204,7 +204,7 @@ fn chart(title: &Words, [width, height]: [f64; 2], content: &Markup) -> Markup {
     }
 }
 
-fn text([x, y]: [f64; 2], anchor: &str, text: &Words) -> Markup {
+fn text([x, y]: [f64; 2], anchor: &str, text: &Words) -> Html {
     html! {
         text x=(x) y=(y) text-anchor=(anchor) {
             @if text.en == text.zh { (text.en) }
@@ -214,21 +214,21 @@ fn text([x, y]: [f64; 2], anchor: &str, text: &Words) -> Markup {
 }
 
 /// Series differ in both colour and shape, so twelve can be told apart.
-fn marker([x, y]: [f64; 2], series: usize) -> Markup {
+fn marker([x, y]: [f64; 2], series: usize) -> Html {
     let shape = SHAPES[series % SHAPES.len()];
     html! { path .marker d=(format!("M{x} {y} {shape}")) fill=(COLOURS[series % COLOURS.len()]) {} }
 }
 
-fn interval(x: f64, [from, to]: [f64; 2], series: usize) -> Markup {
+fn interval(x: f64, [from, to]: [f64; 2], series: usize) -> Html {
     let path = format!("M{x} {from} m-4 0 h8 m-4 0 V{to} m-4 0 h8");
     html! { path d=(path) fill="none" stroke=(COLOURS[series % COLOURS.len()]) {} }
 }
 
-fn line(path: &str) -> Markup {
+fn line(path: &str) -> Html {
     html! { path d=(path) fill="none" stroke=(COLOUR) stroke-width="2" {} }
 }
 
-fn rule(path: &str) -> Markup {
+fn rule(path: &str) -> Html {
     html! { path d=(path) stroke="currentColor" opacity="0.4" {} }
 }
 

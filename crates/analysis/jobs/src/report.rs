@@ -1,6 +1,6 @@
 //! The answer as a page, in English and Chinese.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::detect::Language;
 use medveil_report::html::{members, name, responsive_document, say};
 use medveil_words::{Words, words};
@@ -62,7 +62,7 @@ impl Answer {
         responsive_document(&self.title, &body, first)
     }
 
-    fn description(&self, question: &Question) -> Markup {
+    fn description(&self, question: &Question) -> Html {
         let words = question.for_page(question.in_words());
         html! {
             p { (say(&words.en, &words.zh)) }
@@ -73,7 +73,7 @@ impl Answer {
         }
     }
 
-    fn results(&self, question: &Question) -> Markup {
+    fn results(&self, question: &Question) -> Html {
         html! {
             @for sheet in self.sheets() { (sheet.to_html()) }
             @match (&self.found, &self.inference) {
@@ -130,7 +130,7 @@ impl Answer {
     }
 
     /// The changes that follow from the case and from the recipient's earlier answers.
-    fn case(&self) -> Markup {
+    fn case(&self) -> Html {
         let earlier = match &self.found {
             Found::Table(table) => table.hidden().filter(|of| *of == Hidden::Earlier).count(),
             _ => 0,
@@ -148,7 +148,7 @@ impl Answer {
         }
     }
 
-    fn rules(&self) -> Markup {
+    fn rules(&self) -> Html {
         if self.rules.is_noisy() {
             let (sd, threshold) = (cell_key::SD, self.rules.fewest + cell_key::MARGIN);
             return say(
@@ -191,7 +191,7 @@ impl Analysis {
         Sheet { notes, ..Sheet::new(title, Vec::new()) }
     }
 
-    fn to_html(&self, number: u32) -> Markup {
+    fn to_html(&self, number: u32) -> Html {
         html! {
             hr;
             (self.heading(number).to_html())
@@ -213,7 +213,7 @@ impl Question {
 }
 
 impl Joint {
-    fn to_html(&self, question: &Question) -> Markup {
+    fn to_html(&self, question: &Question) -> Html {
         let (all, rounds) = (self.hospitals.len(), self.rounds);
         let is_stratified =
             question.kind == Kind::Survival && question.baseline == Some(Baseline::Hospital);
@@ -241,7 +241,7 @@ impl Joint {
 }
 
 impl Noise {
-    fn to_html(&self, question: &Question) -> Markup {
+    fn to_html(&self, question: &Question) -> Html {
         let (epsilon, delta, sd) = (self.epsilon, self.delta, short(self.count_sd));
         let distribution = match self.mechanism {
             "discrete Gaussian" => "离散高斯",
@@ -273,7 +273,7 @@ impl Noise {
 }
 
 impl Model {
-    fn to_html(&self) -> Markup {
+    fn to_html(&self) -> Html {
         let (rounds, parameters) = (self.rounds.len(), self.weights.len());
         let is_listed =
             |at: &usize| (at + 1).is_multiple_of(rounds.div_ceil(10)) || at + 1 == rounds;
@@ -309,7 +309,7 @@ impl Model {
 }
 
 impl Table {
-    fn to_html(&self) -> Markup {
+    fn to_html(&self) -> Html {
         let (measures, quantiles) = (self.measures(), self.quantiles());
         let figures = |cell: &Cell| match &cell.figures {
             Figures::Hidden { hidden } => html! {
@@ -381,7 +381,7 @@ impl Table {
 }
 
 /// The meaning of each reason that occurs.
-fn reasons(all: impl Iterator<Item = Hidden>) -> Markup {
+fn reasons(all: impl Iterator<Item = Hidden>) -> Html {
     let all: Vec<Hidden> = all.collect();
     let occurs = |reason: &Hidden| all.contains(reason);
     let reasons = [Hidden::Few, Hidden::Total, Hidden::Earlier, Hidden::Dominated];
@@ -405,7 +405,7 @@ fn reasons(all: impl Iterator<Item = Hidden>) -> Markup {
 }
 
 impl Regression {
-    fn to_html(&self, inference: &Inference) -> Markup {
+    fn to_html(&self, inference: &Inference) -> Html {
         html! {
             p { (say(
                 &format!(
@@ -428,7 +428,7 @@ impl Regression {
 }
 
 impl Survival {
-    fn to_html(&self, inference: &Inference, question: &Question) -> Markup {
+    fn to_html(&self, inference: &Inference, question: &Question) -> Html {
         html! {
             (charts::forest(&self.hazards))
             (charts::survival(&self.curves, inference, question.time.as_ref()))
@@ -437,7 +437,7 @@ impl Survival {
     }
 }
 
-fn reason(hidden: Hidden) -> Markup {
+fn reason(hidden: Hidden) -> Html {
     let Words { en, zh } = reason_words(hidden);
     say(&en, &zh)
 }

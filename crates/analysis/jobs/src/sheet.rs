@@ -1,6 +1,6 @@
 //! A bilingual result table, for HTML or a terminal.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::detect::Language;
 use medveil_report::html::{name, say};
 use medveil_words::{Words, words};
@@ -19,7 +19,7 @@ impl Sheet {
         Sheet { title, header, rows: Vec::new(), notes: Vec::new() }
     }
 
-    pub(crate) fn to_html(&self) -> Markup {
+    pub(crate) fn to_html(&self) -> Html {
         let show = |text: &Words| {
             if text.en == text.zh { name(&text.en) } else { say(&text.en, &text.zh) }
         };

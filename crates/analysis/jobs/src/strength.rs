@@ -1,6 +1,6 @@
 //! The minimum cell size of an answer, and the circumstances that raised it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_report::Words;
 use medveil_report::html::say;
 use serde::Serialize;
@@ -48,7 +48,7 @@ impl Strength {
     }
 
     /// The reason for a step. `why` is part of answer.json, so it cannot be reworded.
-    fn label(&self, step: &Raise) -> Markup {
+    fn label(&self, step: &Raise) -> Html {
         let name = self.rules.name;
         match step.reason {
             "preset" => {
@@ -60,7 +60,7 @@ impl Strength {
 
     /// The steps as a table. It does not say how many figures a step has hidden: that would tell
     /// the sizes of their cells.
-    pub fn to_html(&self) -> Markup {
+    pub fn to_html(&self) -> Html {
         let before = |at: usize| Some(self.steps[at.checked_sub(1)?].fewest);
         html! {
             div .scroll tabindex="0" { table {

@@ -256,8 +256,8 @@ impl Line {
     fn weeks(&self) -> Line {
         // 1970 began on a Thursday.
         let skipped = (-(self.first + 3)).rem_euclid(7) as usize;
-        let whole = self.counts.get(skipped..).unwrap_or_default().chunks_exact(7);
-        let counts = whole.map(|days| days.iter().sum()).collect();
+        let (weeks, _) = self.counts.get(skipped..).unwrap_or_default().as_chunks::<7>();
+        let counts = weeks.iter().map(|days| days.iter().sum()).collect();
         Line { first: self.first + skipped as i32, step: 7, counts, said: Vec::new() }
     }
 

@@ -77,10 +77,10 @@ pub(crate) async fn described(app: &App, rows: &[EventRow]) -> Result<Vec<EventB
         let ids = batch.iter().map(|event| ConsentId(event.object.id));
         let keys = ids.flat_map(|id| [Consent::version_key(&id, 1), Consent::head_key(&id)]);
         let (_, values, _) = read(app, keys.map(key_of).collect(), Wanted::Nothing).await?;
-        for (event, versions) in batch.iter_mut().zip(values.chunks_exact(2)) {
+        for (event, [first, current]) in batch.iter_mut().zip(values.as_chunks().0) {
             // The first version has a key of its own only once a second one replaces it.
-            let first = versions[0].clone().filter(|_| event.kind == "consent.granted");
-            let consent = decode::<Consent>(first.or_else(|| versions[1].clone()))?;
+            let first = first.clone().filter(|_| event.kind == "consent.granted");
+            let consent = decode::<Consent>(first.or_else(|| current.clone()))?;
             event.consent_effect = consent.map(|found| ConsentEffect::of(&found.value.provisions));
         }
     }

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     AccountId, OrganisationId, Text,
     action::action,
@@ -87,7 +87,7 @@ impl Actor {
     }
 
     /// The choice as a hidden field of a form.
-    pub(crate) fn field(&self) -> Markup {
+    pub(crate) fn field(&self) -> Html {
         html! {
             @if !self.is_signed_in {
                 input type="hidden" name=(CHOSEN) value=(self.organisation);
@@ -160,7 +160,7 @@ pub(crate) fn with_choice(path: &str, before: &str) -> String {
 }
 
 /// Says for whom the visitor acts, and lets them choose it.
-pub(crate) fn choice(look: &Look, names: &Names, actor: Option<&Actor>) -> Markup {
+pub(crate) fn choice(look: &Look, names: &Names, actor: Option<&Actor>) -> Html {
     let sign_in =
         html! { a href={ "/sign-in?next=" (part(&look.path)) } { (look.say("Sign in", "登录")) } };
     html! {

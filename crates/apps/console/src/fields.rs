@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::Digest;
 
 use crate::{form::Form, visit::Look};
@@ -67,7 +67,7 @@ impl<'a> Checked<'a> {
     }
 
     /// Says above the form that something in it is wrong.
-    pub(crate) fn summary(&self, look: &Look) -> Markup {
+    pub(crate) fn summary(&self, look: &Look) -> Html {
         html! {
             // A fault without a field is told by the page.
             @if self.faults.keys().any(|field| !field.is_empty()) {
@@ -80,12 +80,12 @@ impl<'a> Checked<'a> {
     }
 
     /// The error message for a field, if it has one.
-    pub(crate) fn fault(&self, field: &str) -> Markup {
+    pub(crate) fn fault(&self, field: &str) -> Html {
         html! { @if let Some(wrong) = self.faults.get(field) { span .wrong { (wrong) } } }
     }
 
     /// A line of text.
-    pub(crate) fn text(&self, field: &Field<'_>) -> Markup {
+    pub(crate) fn text(&self, field: &Field<'_>) -> Html {
         let typed = self.form.has(field.name).then(|| self.form.get(field.name));
         html! {
             label .field {
@@ -104,7 +104,7 @@ impl<'a> Checked<'a> {
     }
 
     /// A document of which only the digest is submitted. The page needs `digest.js`.
-    pub(crate) fn document(&self, look: &Look, field: &Field<'_>) -> Markup {
+    pub(crate) fn document(&self, look: &Look, field: &Field<'_>) -> Html {
         let chosen = self.form.all(field.name).next().unwrap_or(field.default);
         html! {
             label .field {
@@ -129,7 +129,7 @@ impl<'a> Checked<'a> {
         field: &str,
         legend: &str,
         choices: impl IntoIterator<Item = (String, String, bool)>,
-    ) -> Markup {
+    ) -> Html {
         html! {
             fieldset .checks {
                 legend { (legend) " " (self.fault(field)) }
@@ -148,7 +148,7 @@ impl<'a> Checked<'a> {
         &self,
         field: &Field<'_>,
         choices: impl IntoIterator<Item = (String, String)>,
-    ) -> Markup {
+    ) -> Html {
         let chosen =
             if self.form.has(field.name) { self.form.get(field.name) } else { field.default };
         html! {

@@ -5,7 +5,7 @@ use axum::{
     http::{Method, StatusCode},
 };
 use futures::StreamExt as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use percent_encoding::percent_decode_str;
 
 use crate::{Console, visit::part};
@@ -101,7 +101,7 @@ impl Form {
     }
 
     /// All fields, for a form that does not show them.
-    pub(crate) fn hidden(&self) -> Markup {
+    pub(crate) fn hidden(&self) -> Html {
         html! { @for (name, value) in &self.0 { input type="hidden" name=(name) value=(value); } }
     }
 

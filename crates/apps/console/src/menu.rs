@@ -1,6 +1,6 @@
 //! The main menu. It shows each role the pages that it uses; the API decides what they may read.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_words::Text;
 
 use crate::visit::Look;
@@ -95,7 +95,7 @@ pub(crate) fn is_staff(look: &Look) -> bool {
     !matches!(main_role(look), "patient" | "guest")
 }
 
-pub(crate) fn navigation(look: &Look) -> Markup {
+pub(crate) fn navigation(look: &Look) -> Html {
     let role = main_role(look);
     let has = |other: &&str| *other == role || look.viewer.has(other);
     let (bar, more): (Vec<_>, Vec<_>) = MENU

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{OrganisationId, state::organisation::Organisation};
 use medveil_protocol::Record;
 
@@ -37,7 +37,7 @@ impl Names {
     }
 
     /// A link to an organisation.
-    pub(crate) fn link(&self, id: impl Into<Option<OrganisationId>>) -> Markup {
+    pub(crate) fn link(&self, id: impl Into<Option<OrganisationId>>) -> Html {
         html! {
             @match id.into().as_ref().map(OrganisationId::as_str) {
                 Some(id) => a href={ "/members/" (part(id)) } { bdi { (self.of(id)) } },
@@ -47,7 +47,7 @@ impl Names {
     }
 
     /// Links to several organisations.
-    pub(crate) fn links<'a>(&self, ids: impl IntoIterator<Item = &'a OrganisationId>) -> Markup {
+    pub(crate) fn links<'a>(&self, ids: impl IntoIterator<Item = &'a OrganisationId>) -> Html {
         let comma = if self.is_chinese { "、" } else { ", " };
         html! {
             @for (at, id) in ids.into_iter().enumerate() { @if at > 0 { (comma) } (self.link(*id)) }

@@ -7,7 +7,7 @@ use axum::{
     middleware::Next,
     response::{IntoResponse as _, Response},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 pub(crate) use medveil_web::page::{Page, fragment};
 use medveil_web::page::{Site, emblem, is_bare_refusal};
 use medveil_web::{Look, part};
@@ -23,7 +23,7 @@ pub(crate) static SITE: Site = Site::new(
     },
 );
 
-fn header(look: &Look) -> Markup {
+fn header(look: &Look) -> Html {
     html! {
         header .top {
             a .brand href="/" { (emblem()) "Medveil" }
@@ -138,7 +138,7 @@ pub(crate) fn fault(look: Look, problem: &Problem) -> Response {
 }
 
 /// An error's code, folded away until a help desk asks for it.
-pub(crate) fn error_code(look: &Look, name: &str) -> Markup {
+pub(crate) fn error_code(look: &Look, name: &str) -> Html {
     html! {
         details .technical { summary { (look.say("Error code", "错误代码")) } code { (name) } }
     }

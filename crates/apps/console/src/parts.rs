@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use chrono::{DateTime, SecondsFormat, Utc};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{FactValue, Facts};
 use medveil_protocol::{List, Record};
 pub(crate) use medveil_web::parts::*;
@@ -19,12 +19,12 @@ pub(crate) fn text(value: Option<impl Display>) -> String {
 }
 
 /// The time at which a listed record was created.
-pub(crate) fn created<R, X>(record: &Record<R, X>) -> Markup {
+pub(crate) fn created<R, X>(record: &Record<R, X>) -> Html {
     time(record.created.as_ref().map(|created| created.time_ms))
 }
 
 /// The facts of an event or a refusal.
-pub(crate) fn recorded(recorded: &Facts) -> Markup {
+pub(crate) fn recorded(recorded: &Facts) -> Html {
     facts(recorded.iter().map(|(name, value)| match value {
         FactValue::Number(number) => (name.to_owned(), html! { (number) }),
         text => (name.to_owned(), id(&text.to_string())),
@@ -32,7 +32,7 @@ pub(crate) fn recorded(recorded: &Facts) -> Markup {
 }
 
 /// A time in milliseconds since 1970, in UTC. `frame.js` converts it to the browser's zone.
-pub(crate) fn time(ms: impl Into<Option<u64>>) -> Markup {
+pub(crate) fn time(ms: impl Into<Option<u64>>) -> Html {
     let at = ms.into().and_then(|ms| DateTime::<Utc>::from_timestamp_millis(ms.try_into().ok()?));
     html! {
         @match at {
@@ -47,7 +47,7 @@ pub(crate) fn time(ms: impl Into<Option<u64>>) -> Markup {
 }
 
 /// A day, as [`time`] without the clock.
-pub(crate) fn day(ms: impl Into<Option<u64>>) -> Markup {
+pub(crate) fn day(ms: impl Into<Option<u64>>) -> Html {
     let at = ms.into().and_then(|ms| DateTime::<Utc>::from_timestamp_millis(ms.try_into().ok()?));
     html! {
         @match at {
@@ -83,7 +83,7 @@ pub(crate) fn optional_number(value: Option<u64>) -> String {
 }
 
 /// An id or digest: its first characters, and the whole as a title.
-pub(crate) fn id(full: &str) -> Markup {
+pub(crate) fn id(full: &str) -> Html {
     let is_digest = full.len() == 64 && full.bytes().all(|byte| byte.is_ascii_hexdigit());
     html! {
         @if is_digest { code .id title=(full) { (full[..10]) "…" } } @else { bdi .name { (full) } }
@@ -114,7 +114,7 @@ pub(crate) fn place(object: &str) -> Option<String> {
 }
 
 /// A link to an object, named as `KIND/ID`.
-pub(crate) fn object(name: &str) -> Markup {
+pub(crate) fn object(name: &str) -> Html {
     let (kind, of) = name.split_once('/').unwrap_or(("", name));
     html! {
         @match place(name) {
@@ -125,22 +125,22 @@ pub(crate) fn object(name: &str) -> Markup {
 }
 
 /// The title of an object, without a link.
-pub(crate) fn name(kind: &str, id: &impl Display) -> Markup {
+pub(crate) fn name(kind: &str, id: &impl Display) -> Html {
     titles::placeholder(&format!("{kind}/{id}"))
 }
 
 /// A link to an object of a kind.
-pub(crate) fn link(kind: &str, id: &impl Display) -> Markup {
+pub(crate) fn link(kind: &str, id: &impl Display) -> Html {
     object(&format!("{kind}/{id}"))
 }
 
 /// A [`link`], or a dash.
-pub(crate) fn optional_link(kind: &str, id: Option<impl Display>) -> Markup {
+pub(crate) fn optional_link(kind: &str, id: Option<impl Display>) -> Html {
     id.map_or_else(|| html! { "–" }, |id| link(kind, &id))
 }
 
 /// The link to the next part of a list. `query` has the parameters of this part without the cursor.
-pub(crate) fn next<T>(look: &Look, list: &List<T>, query: &[(&str, &str)]) -> Markup {
+pub(crate) fn next<T>(look: &Look, list: &List<T>, query: &[(&str, &str)]) -> Html {
     let before: String =
         query.iter().map(|(name, value)| format!("{name}={}&", part(value))).collect();
     html! {

@@ -1,7 +1,7 @@
 //! Why the ledger refuses something, in plain words: with the values that it has compared, and what
 //! can be done about it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{Facts, Refusal};
 use medveil_protocol::Refused;
 
@@ -26,14 +26,14 @@ impl<'a> From<&'a Refusal> for Reason<'a> {
 }
 
 /// The reason for a refusal, followed by advice.
-pub(crate) fn explain<'a>(look: &Look, names: &Names, refusal: impl Into<Reason<'a>>) -> Markup {
+pub(crate) fn explain<'a>(look: &Look, names: &Names, refusal: impl Into<Reason<'a>>) -> Html {
     let refusal = refusal.into();
     let advice = advice(look, refusal.name);
     html! { (why(look, names, refusal)) @if let Some(advice) = advice { " " (advice) } }
 }
 
 /// Explains a refusal, which is `{name, facts}`. An unknown one falls back to its rule.
-pub(crate) fn why<'a>(look: &Look, names: &Names, refusal: impl Into<Reason<'a>>) -> Markup {
+pub(crate) fn why<'a>(look: &Look, names: &Names, refusal: impl Into<Reason<'a>>) -> Html {
     let Reason { name, facts } = refusal.into();
     // The event of a request that is refused later has no values, only the reason.
     let has_values = facts.iter().any(|(name, _)| name != "reason");
@@ -50,7 +50,7 @@ fn rule(look: &Look, name: &str) -> String {
 }
 
 /// The sentence with the values.
-fn with_values(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup> {
+fn with_values(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Html> {
     let text = |fact: &str| parts::text(facts.get(fact));
     let who = || html! { bdi { (names.of(&text("organisation"))) } };
     let number = |fact: &str| parts::optional_number(facts.number(fact));
@@ -212,7 +212,7 @@ fn with_values(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<
 }
 
 /// Names the owner of a budget.
-fn budget(look: &Look, names: &Names, of: &str) -> Markup {
+fn budget(look: &Look, names: &Names, of: &str) -> Html {
     html! {
         @match of.split_once('/') {
             Some(("organisation", id)) => (names.of(id)),

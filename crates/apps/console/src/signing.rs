@@ -19,7 +19,7 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     AccountId, Action, Body, ChainId, Digest, ObjectRef, Signature, Suite, Text, Transaction,
     action::AuditNotarise,
@@ -60,7 +60,7 @@ pub(crate) struct Asked<'a> {
     /// The effect of signing, as a title.
     pub(crate) title: &'a str,
     /// The same in full.
-    pub(crate) words: Markup,
+    pub(crate) words: Html,
     /// The accounts that may sign: the patient and the guardians, for instance.
     pub(crate) signers: Vec<AccountId>,
     /// The path of the page to which the person returns.
@@ -86,7 +86,7 @@ pub(crate) fn attach(object: ObjectRef, details: Digest) -> Action {
 
 /// A field for [`Asked::words`]. After success, the visitor goes to this path, followed by the id
 /// of the transaction.
-pub(crate) fn continue_at(path: &str) -> Markup {
+pub(crate) fn continue_at(path: &str) -> Html {
     html! { input type="hidden" name="then" value=(path); }
 }
 
@@ -153,7 +153,7 @@ pub(crate) async fn ask_after(
 }
 
 /// The field for a key file. Its content stays in the browser.
-pub(crate) fn key_file(look: &Look) -> Markup {
+pub(crate) fn key_file(look: &Look) -> Html {
     html! {
         p hidden data-held-key { button type="button" { (look.say("Sign", "签署")) } }
         label .field {
@@ -167,7 +167,7 @@ pub(crate) fn key_file(look: &Look) -> Markup {
 }
 
 /// The messages that scripts show when something goes wrong.
-pub(crate) fn messages(look: &Look) -> Markup {
+pub(crate) fn messages(look: &Look) -> Html {
     html! {
         noscript {
             p .wrong { (look.say(

@@ -11,7 +11,7 @@ use std::{
 };
 
 use futures::{StreamExt as _, stream};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     role::Capacity,
     state::{
@@ -31,7 +31,7 @@ use crate::{
 };
 
 /// Stands for the title of `KIND/ID` in a page.
-pub(crate) fn placeholder(object: &str) -> Markup {
+pub(crate) fn placeholder(object: &str) -> Html {
     html! { bdi data-object=(object) {} }
 }
 

@@ -1,32 +1,32 @@
 //! The items on a person's home page.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{parts, visit::Look};
 
 /// Something that waits for the visitor, or that the visitor waits for.
 pub(crate) struct Todo {
     /// The text of the link.
-    pub(crate) title: Markup,
-    pub(crate) detail: Markup,
+    pub(crate) title: Html,
+    pub(crate) detail: Html,
     pub(crate) href: String,
-    pub(crate) state: Markup,
+    pub(crate) state: Html,
     pub(crate) time_ms: Option<u64>,
 }
 
 /// The number of items shown before the fold.
 const VISIBLE_ITEMS: usize = 5;
 
-pub(crate) fn section(look: &Look, heading: &str, todos: &[Todo]) -> Markup {
+pub(crate) fn section(look: &Look, heading: &str, todos: &[Todo]) -> Html {
     folded_after(VISIBLE_ITEMS, look, heading, todos)
 }
 
 /// A section of which nothing may be overlooked.
-pub(crate) fn unfolded(look: &Look, heading: &str, todos: &[Todo]) -> Markup {
+pub(crate) fn unfolded(look: &Look, heading: &str, todos: &[Todo]) -> Html {
     folded_after(todos.len(), look, heading, todos)
 }
 
-fn folded_after(visible: usize, look: &Look, heading: &str, todos: &[Todo]) -> Markup {
+fn folded_after(visible: usize, look: &Look, heading: &str, todos: &[Todo]) -> Html {
     let (first, rest) = todos.split_at(todos.len().min(visible));
     html! {
         section .todos {
@@ -39,7 +39,7 @@ fn folded_after(visible: usize, look: &Look, heading: &str, todos: &[Todo]) -> M
     }
 }
 
-fn list(todos: &[Todo]) -> Markup {
+fn list(todos: &[Todo]) -> Html {
     html! {
         ul {
             @for todo in todos {

@@ -1,7 +1,7 @@
 //! Errors that make a node's data stale. Every page shows them, because a list that is
 //! merely old looks like one in which nothing has happened.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::Notice;
 
 use crate::visit::Look;
@@ -33,7 +33,7 @@ impl Trouble {
     }
 
     /// A notice that explains the consequences to the visitor.
-    pub(crate) fn notice(self, look: &Look) -> Markup {
+    pub(crate) fn notice(self, look: &Look) -> Html {
         let said = match self {
             Trouble::Alone => look.say(
                 "This node cannot reach enough members. Pages may be out of date, and anything you \

@@ -6,7 +6,7 @@
 use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::cell::identity;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_run::{Discovery, Source};
@@ -111,7 +111,7 @@ fn first_released(run: &Run, scan: &Scan) -> Option<usize> {
 }
 
 /// A link to each table. `url` ends where the parameter `table` can follow.
-fn tabs(look: &Look, scan: &Scan, current: usize, url: &str) -> Markup {
+fn tabs(look: &Look, scan: &Scan, current: usize, url: &str) -> Html {
     html! {
         @if scan.tables.len() > 1 {
             nav .tables aria-label=(look.say("Tables", "数据表")) {
@@ -236,7 +236,7 @@ impl Excerpt {
 }
 
 /// A line for each column, with the patient's different values. So no row needs to be paired.
-fn patient(look: &Look, before: &Excerpt, after: &Excerpt) -> Markup {
+fn patient(look: &Look, before: &Excerpt, after: &Excerpt) -> Html {
     let heads = [
         (look.say("Column", "列"), false),
         (look.say("Before", "处理前"), false),
@@ -277,7 +277,7 @@ fn patient(look: &Look, before: &Excerpt, after: &Excerpt) -> Markup {
     }
 }
 
-fn values(values: &BTreeSet<&str>) -> Markup {
+fn values(values: &BTreeSet<&str>) -> Html {
     html! { span .name {
         @if values.is_empty() { "–" }
         @for (at, value) in values.iter().take(MAX_VALUES).enumerate() {
@@ -289,7 +289,7 @@ fn values(values: &BTreeSet<&str>) -> Markup {
 }
 
 /// The links hold a position in the list, never a patient's number.
-fn neighbours(look: &Look, work: &Work, table: usize, number: usize, all: usize) -> Markup {
+fn neighbours(look: &Look, work: &Work, table: usize, number: usize, all: usize) -> Html {
     let url = |number: usize| work.url(&format!("/compare?patient={number}&table={table}"));
     html! { p .rows {
         @if number > 0 {
@@ -302,7 +302,7 @@ fn neighbours(look: &Look, work: &Work, table: usize, number: usize, all: usize)
 }
 
 /// Some rows of each side, where no pseudonym leads from one to the other.
-fn unpaired(look: &Look, before: &Excerpt, after: &Excerpt) -> Markup {
+fn unpaired(look: &Look, before: &Excerpt, after: &Excerpt) -> Html {
     let table = |title: &str, excerpt: &Excerpt| {
         let rows = [&excerpt.header].into_iter().chain(excerpt.sample.iter().take(sample::ROWS));
         sample::table(look, title, &Ok(rows.cloned().collect()))
@@ -318,7 +318,7 @@ fn unpaired(look: &Look, before: &Excerpt, after: &Excerpt) -> Markup {
     }
 }
 
-fn distributions(look: &Look, table: &Table, before: &Excerpt, after: &Excerpt) -> Markup {
+fn distributions(look: &Look, table: &Table, before: &Excerpt, after: &Excerpt) -> Html {
     let (mut charts, mut unchanged, mut omitted) = (Vec::new(), Vec::new(), 0);
     for column in &table.columns {
         let is_key = column.model.as_ref().is_some_and(|model| model.is_key);

@@ -6,7 +6,7 @@ use std::sync::{
 };
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_web::Look;
 
 use crate::{
@@ -134,7 +134,7 @@ fn percent(share: Option<f64>) -> String {
 }
 
 /// A line from zero to the highest value. The table below has the same figures as text.
-fn chart(title: &str, points: &[Point], value: fn(&Point) -> Option<f64>) -> Markup {
+fn chart(title: &str, points: &[Point], value: fn(&Point) -> Option<f64>) -> Html {
     const FLOOR: f64 = 140.0;
     let top = points.iter().filter_map(value).fold(0.1, f64::max);
     let x = |at: usize| (400 * (2 * at + 1) / (2 * points.len())) as f64;
@@ -158,7 +158,7 @@ fn chart(title: &str, points: &[Point], value: fn(&Point) -> Option<f64>) -> Mar
     } }
 }
 
-fn table(look: &Look, work: &Work, run: &Run, points: &[Point]) -> Markup {
+fn table(look: &Look, work: &Work, run: &Run, points: &[Point]) -> Html {
     let heads = [
         ("k", true),
         (look.say("Re-identification risk", "重标识风险"), true),

@@ -1,6 +1,6 @@
 //! A diagram of the linked tables. The list below it has the same facts as text.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_schema::{Column, Table, table_name};
 use medveil_web::Look;
 
@@ -16,7 +16,7 @@ const COLUMN: usize = WIDTH + 60;
 const ROW: usize = HEIGHT + 10;
 
 /// Each table stands to the right of the tables that it refers to.
-pub(crate) fn tables(look: &Look, scan: &Scan) -> Markup {
+pub(crate) fn tables(look: &Look, scan: &Scan) -> Html {
     let models = scan.tables.iter().filter_map(|table| Some((table.model.as_ref()?, table.rows())));
     let tables: Vec<(&Table, u64)> = models.filter(|(_, rows)| *rows > 0).collect();
     if tables.len() > MAX_TABLES {
@@ -96,7 +96,7 @@ fn line(parent: (usize, usize), child: (usize, usize)) -> String {
     format!("M{} {}C{middle} {} {middle} {} {} {}", from.0, from.1, from.1, to.1, to.0, to.1)
 }
 
-fn node(look: &Look, table: &Table, rows: u64, (x, y): (usize, usize)) -> Markup {
+fn node(look: &Look, table: &Table, rows: u64, (x, y): (usize, usize)) -> Html {
     let is_unlinked = table.link().is_none() && !table.reference;
     let name = table_name(&table.file);
     html! { g {

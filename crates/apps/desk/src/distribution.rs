@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_web::Look;
 
@@ -67,7 +67,7 @@ impl Distribution {
     }
 
     /// The chart. Its label has the same figures as text.
-    pub(crate) fn figure(&self, look: &Look, column: &str) -> Markup {
+    pub(crate) fn figure(&self, look: &Look, column: &str) -> Html {
         const ROW: usize = 28;
         let top = self.shares.values().flatten().copied().fold(0.01, f64::max);
         let rows: Vec<_> =
@@ -89,7 +89,7 @@ impl Distribution {
     }
 
     /// A low chart of upright bars, for a card.
-    pub(crate) fn columns(&self, look: &Look) -> Markup {
+    pub(crate) fn columns(&self, look: &Look) -> Html {
         let top = self.shares.values().flatten().copied().fold(0.01, f64::max);
         html! { div .histogram role="img" aria-label=(self.text(look)) {
             @for (bin, shares) in &self.shares { div title=(self.describe(look, bin)) {

@@ -1,7 +1,7 @@
 //! The page for a failure: its cause, and what to do.
 
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_errors::message;
 use medveil_run::temporary::PREFIX;
 use medveil_web::Look;
@@ -68,7 +68,7 @@ pub fn title<'a>(look: &Look, failed: &Failed) -> &'a str {
 }
 
 /// Advice, and the program's own message.
-pub fn explained(look: &Look, failed: &Failed) -> Markup {
+pub fn explained(look: &Look, failed: &Failed) -> Html {
     html! {
         p { (look.text(&advice(failed))) }
         @if ![GONE, NOT_YOURS].contains(&code(failed)) {
@@ -79,7 +79,7 @@ pub fn explained(look: &Look, failed: &Failed) -> Markup {
 }
 
 /// The program's own message.
-pub(crate) fn details(look: &Look, failed: &Failed) -> Markup {
+pub(crate) fn details(look: &Look, failed: &Failed) -> Html {
     let message = without_folders(failed.message.in_language(look.language));
     match reasons(failed, &message) {
         Some(reasons) => html! { ul { @for reason in reasons { li { (reason) } } } },

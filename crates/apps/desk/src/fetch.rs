@@ -8,7 +8,7 @@ use axum::{
     response::{Redirect, Response},
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_web::Look;
 
 use super::{
@@ -83,7 +83,7 @@ async fn form(visitor: Visitor) -> Response {
     })
 }
 
-fn fields(look: &Look, typed: &Typed) -> Markup {
+fn fields(look: &Look, typed: &Typed) -> Html {
     html! {
         form method="post" action="/fetch" {
             label .field {

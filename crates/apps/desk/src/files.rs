@@ -10,7 +10,7 @@ use axum::{
     http::header,
     response::{IntoResponse as _, Response},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_platform::paths;
 use medveil_platform::private::StagedFile;
 use medveil_scratch::Content;
@@ -28,7 +28,7 @@ pub(super) struct Item {
 }
 
 /// The files to save, below an address that ends with `/files/NUMBER` or `/zip`.
-pub(super) fn links(look: &Look, files: &[Item], at: &str) -> Markup {
+pub(super) fn links(look: &Look, files: &[Item], at: &str) -> Html {
     html! {
         p { a .button href={ (at) "/zip" } { (look.say("Download all (ZIP)", "全部下载（ZIP）")) } }
         ul .works {

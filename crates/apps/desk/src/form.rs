@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::response::{IntoResponse as _, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 
 use crate::{Visitor, draft::Draft, work::Work};
@@ -41,12 +41,12 @@ impl Fields {
 }
 
 /// The hidden field with the revision that a form shows.
-pub(crate) fn revision(number: usize) -> Markup {
+pub(crate) fn revision(number: usize) -> Html {
     html! { input type="hidden" name="revision" value=(number); }
 }
 
 /// The hidden field for [`Fields::changed`].
-pub(crate) fn was(name: &str, value: &str) -> Markup {
+pub(crate) fn was(name: &str, value: &str) -> Html {
     html! { input type="hidden" name={ (name) ".was" } value=(value); }
 }
 

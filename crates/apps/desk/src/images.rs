@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::image_review::{ImageDecision, ImageId, PendingImage};
 use medveil_report::image_preview;
 use medveil_web::Look;
@@ -85,7 +85,7 @@ pub(crate) fn all(run: &Run, pending: &[Arc<PendingImage>]) -> Vec<ImageChoice> 
     all.into_values().collect()
 }
 
-pub(crate) fn card(look: &Look, draft: &Draft, choice: &ImageChoice) -> Markup {
+pub(crate) fn card(look: &Look, draft: &Draft, choice: &ImageChoice) -> Html {
     let image = &choice.image;
     let can_cover = choice.decision == ImageDecision::Cover
         || image.preview.as_ref().is_some_and(|preview| !preview.areas.is_empty());

@@ -1,14 +1,14 @@
 //! What was read from the input files, and what could not be.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::notes_on_format;
 use medveil_web::Look;
 
 use crate::{Visitor, failure, parts, reading, scan::Scan, steps, tools::Failed, work::Work};
 
 /// The size of the table at this position, and remarks on how it was read.
-pub(crate) fn table_facts(look: &Look, work: &Work, scan: &Scan, at: usize) -> Markup {
+pub(crate) fn table_facts(look: &Look, work: &Work, scan: &Scan, at: usize) -> Html {
     let (table, source) = (&scan.tables[at], scan.sources.get(at));
     let hidden = source.map(|source| source.hidden.notes()).unwrap_or_default();
     html! {
@@ -32,7 +32,7 @@ pub(crate) fn table_facts(look: &Look, work: &Work, scan: &Scan, at: usize) -> M
 }
 
 /// The files that are not tables, and those that are left out.
-pub(crate) fn other_files(look: &Look, scan: &Scan) -> Markup {
+pub(crate) fn other_files(look: &Look, scan: &Scan) -> Html {
     let colon = look.say(": ", "：");
     let others = scan.tables.iter().enumerate().filter(|(_, file)| !file.has_columns());
     let names = others.clone().map(|(at, file)| {
@@ -72,7 +72,7 @@ pub(crate) fn unreadable(visitor: &Visitor, work: &Work, failed: &Failed) -> Res
 }
 
 /// Takes back changes of the source dictionary.
-pub(crate) fn undo_form(look: &Look, work: &Work) -> Markup {
+pub(crate) fn undo_form(look: &Look, work: &Work) -> Html {
     html! { @if work.previous_dictionary().is_some() {
         form .next method="post" action=(work.url("/schema")) {
             button .quiet name="undo" value="last" {

@@ -82,7 +82,7 @@ use axum::{
     middleware::{Next, from_fn, from_fn_with_state},
     response::{IntoResponse as _, Redirect, Response},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_errors::phrase;
 use medveil_web::assets;
 use medveil_web::page::{self, Page};
@@ -321,7 +321,7 @@ impl Visitor {
 }
 
 /// The navigation between a work's pages.
-fn steps(look: &Look, work: &Work, here: &str) -> Markup {
+fn steps(look: &Look, work: &Work, here: &str) -> Html {
     let steps = [
         ("", look.say("Data", "数据")),
         ("/purpose", look.say("Purpose", "用途")),
@@ -364,12 +364,12 @@ fn steps(look: &Look, work: &Work, here: &str) -> Markup {
 }
 
 /// The progress page of a job of unknown size.
-fn waiting(visitor: &Visitor, title: &str, seconds: u64, more: Markup, stop: &str) -> Response {
+fn waiting(visitor: &Visitor, title: &str, seconds: u64, more: Html, stop: &str) -> Response {
     reloading(visitor, title, &html! { (parts::progress(visitor, seconds, None)) (more) }, stop)
 }
 
 /// A page that reloads itself. Posting to `stop` cancels its job.
-fn reloading(visitor: &Visitor, title: &str, content: &Markup, stop: &str) -> Response {
+fn reloading(visitor: &Visitor, title: &str, content: &Html, stop: &str) -> Response {
     let mut response = visitor.page(title).body(html! {
         h1 { (title) }
         (content)

@@ -1,6 +1,6 @@
 //! Shows what a run did to the whole release.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_report::{Warning, html::verdict_panel, percentage};
 use medveil_web::Look;
 use medveil_words::Text;
@@ -25,7 +25,7 @@ pub(crate) fn status(
     work: &Work,
     run: &Run,
     outcome: Option<&Outcome<Output>>,
-) -> Markup {
+) -> Html {
     match outcome {
         Some(Ok(output)) => html! {
             @if output.figures.is_draft() {
@@ -46,7 +46,7 @@ pub(crate) fn status(
     }
 }
 
-pub(crate) fn refusal(look: &Look, work: &Work, run: &Run, failed: &Failed) -> Markup {
+pub(crate) fn refusal(look: &Look, work: &Work, run: &Run, failed: &Failed) -> Html {
     if run.lookup().is_held() {
         return withdrawals::held_notice(look, work);
     }
@@ -89,7 +89,7 @@ fn percent(share: f64) -> String {
     format!("{} %", percentage(share, 1))
 }
 
-pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Markup {
+pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Html {
     let figure = |name: &'static str, remark: &str, value: &dyn Fn(Totals) -> Option<String>| {
         let Some(shown) = value(now) else {
             return (name, "–".to_owned(), html! { (look.say("not measured", "未评估")) });
@@ -124,7 +124,7 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
 }
 
 /// The totals of an estimate, in the places of the final ones.
-pub(crate) fn estimate(look: &Look, totals: Totals) -> Markup {
+pub(crate) fn estimate(look: &Look, totals: Totals) -> Html {
     let [risk, group] = [totals.stated_risk(), totals.smallest_class.map(parts::number)]
         .map(|figure| figure.map_or_else(|| "–".to_owned(), |figure| format!("≈ {figure}")));
     let found = totals.knowledge.map(|it| assumption(look, it)).unwrap_or_default();
@@ -144,7 +144,7 @@ pub(crate) fn assumption(look: &Look, knowledge: Text) -> String {
 }
 
 /// What the steward must know before handing the release over.
-pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
+pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Html {
     let figures = &output.figures;
     let codes = [Warning::QUESTION, Warning::QUESTIONS_OPEN, Warning::UNCONFIRMED_WITHHELD];
     let mut notes = figures.review.values().flatten();

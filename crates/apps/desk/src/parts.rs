@@ -1,6 +1,6 @@
 //! Page components, and accessors for the JSON reports of commands.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_web::Look;
 pub(crate) use medveil_web::parts::*;
 use serde_json::Value;
@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::{job::Job, work::Work};
 
 /// A progress bar with the elapsed time.
-pub(crate) fn progress(look: &Look, seconds: u64, percent: Option<u64>) -> Markup {
+pub(crate) fn progress(look: &Look, seconds: u64, percent: Option<u64>) -> Html {
     html! {
         p .busy {
             progress max="100" value=[percent] aria-label=(look.say("Progress", "进度")) {}
@@ -23,7 +23,7 @@ pub(crate) fn progress(look: &Look, seconds: u64, percent: Option<u64>) -> Marku
 }
 
 /// The progress of a job whose results the page fills in.
-pub(crate) fn pending<T: Send + Sync + 'static>(look: &Look, work: &Work, job: &Job<T>) -> Markup {
+pub(crate) fn pending<T: Send + Sync + 'static>(look: &Look, work: &Work, job: &Job<T>) -> Html {
     html! { form #pending .toast method="post" action=(work.url("/stop")) data-pending {
         label {
             (look.say("Trying it on all rows ", "正在对全部记录试运行 "))
@@ -36,7 +36,7 @@ pub(crate) fn pending<T: Send + Sync + 'static>(look: &Look, work: &Work, job: &
 }
 
 /// A titled list, which is folded if it has more than `max_open` lines.
-pub(crate) fn notices(title: &str, lines: &[String], max_open: usize) -> Markup {
+pub(crate) fn notices(title: &str, lines: &[String], max_open: usize) -> Html {
     const MAX_LINES: usize = 500;
     html! {
         @if !lines.is_empty() {
@@ -51,7 +51,7 @@ pub(crate) fn notices(title: &str, lines: &[String], max_open: usize) -> Markup 
     }
 }
 
-pub(crate) fn patient_data_notice(look: &Look) -> Markup {
+pub(crate) fn patient_data_notice(look: &Look) -> Html {
     html! {
         p .notice { (look.say(
             "This page shows patient data. Make sure that no one else can see your screen.",

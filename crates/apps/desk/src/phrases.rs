@@ -7,7 +7,7 @@ use std::{
     sync::Arc,
 };
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::explanations::{Explanations, TextPlace};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_identifiers::kind::Kind;
@@ -78,7 +78,7 @@ fn fits_a_rule(phrase: &str) -> bool {
     phrase.len() <= 120 && !phrase.contains(|c: char| c.is_control() || ",，、;；".contains(c))
 }
 
-pub(crate) fn fields(look: &Look, draft: &Draft, removals: &[Removal]) -> Markup {
+pub(crate) fn fields(look: &Look, draft: &Draft, removals: &[Removal]) -> Html {
     let title = look.say("Most frequent removals from text", "文本中最常被删除的词语");
     let heads = [
         (look.say("Phrase", "词语"), false),

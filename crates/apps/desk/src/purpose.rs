@@ -6,7 +6,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::action::Change;
 use medveil_deid_core::plan::builtin;
 use medveil_web::Look;
@@ -88,7 +88,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     }))
 }
 
-fn cards(look: &Look, work: &Work, groups: &[&[Purpose]], columns: &[Column]) -> Markup {
+fn cards(look: &Look, work: &Work, groups: &[&[Purpose]], columns: &[Column]) -> Html {
     html! { ul .cards {
         @for purpose in groups.iter().copied().flatten() {
             li { (card(look, work, purpose, columns)) }
@@ -96,7 +96,7 @@ fn cards(look: &Look, work: &Work, groups: &[&[Purpose]], columns: &[Column]) ->
     } }
 }
 
-fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Markup {
+fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Html {
     let Some(plan) = builtin::find(purpose.plan).map(Plan::built_in) else { return html! {} };
     let draft = work.draft().1;
     let basis: Vec<String> = parts::items(plan.head("basis")).iter().map(parts::text).collect();
@@ -140,7 +140,7 @@ fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Mark
 }
 
 /// Under privacy models, only a run can tell which columns stay unchanged.
-fn effects(look: &Look, plan: &Plan, columns: &[Column]) -> Markup {
+fn effects(look: &Look, plan: &Plan, columns: &[Column]) -> Html {
     let included = if plan.has_privacy_models() {
         look.say("Included, but may be generalised", "纳入，但可能被泛化")
     } else {
@@ -237,7 +237,7 @@ async fn upload(
 }
 
 /// The form for editing a plan as text.
-pub(crate) fn text_form(look: &Look, work: &Work, revision: Option<usize>, text: &str) -> Markup {
+pub(crate) fn text_form(look: &Look, work: &Work, revision: Option<usize>, text: &str) -> Html {
     html! {
         form #source method="post" action=(work.url("/plan/text")) enctype="multipart/form-data"
             data-typed {

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use axum::{Form, Router, extract::Path, response::Response, routing::post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::code::calendar::Order;
 use medveil_errors::message;
 use medveil_table::{Encoding, Hints};
@@ -83,7 +83,7 @@ impl Reading {
     }
 }
 
-pub(crate) fn form(look: &Look, work: &Work, open: bool) -> Markup {
+pub(crate) fn form(look: &Look, work: &Work, open: bool) -> Html {
     const ENCODINGS: [&str; 8] = [
         "gb18030",
         "big5",

@@ -3,7 +3,7 @@
 use std::{path::PathBuf, sync::Arc};
 
 use axum::{Form, Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_platform::desktop::shell_quote as quote;
 use medveil_report::html::manifest_table;
 use medveil_web::Look;
@@ -127,7 +127,7 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
     })
 }
 
-fn ready(visitor: &Visitor, work: &Work, run: &Run, output: &Output, files: &[Item]) -> Markup {
+fn ready(visitor: &Visitor, work: &Work, run: &Run, output: &Output, files: &[Item]) -> Html {
     let (look, at, totals) = (&visitor.look, work.url("/release"), output.figures.totals());
     let (tone, verdict) = if !output.figures.identifiers().is_empty() {
         (Tone::Bad, look.say("Not de-identified: contains identifiers", "未去标识化：含直接标识符"))
@@ -191,7 +191,7 @@ fn key_advice(look: &Look) -> &'static str {
     )
 }
 
-fn fields(look: &Look, work: &Work, run: &Run) -> Markup {
+fn fields(look: &Look, work: &Work, run: &Run) -> Html {
     html! {
         (form::revision(run.revision))
         (naming::fields(look, &run.draft))

@@ -1,7 +1,7 @@
 //! The review page, where the steward overrules text removals and image decisions.
 
 use axum::{Form, Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_report::image_preview;
 use medveil_web::Look;
 
@@ -51,7 +51,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     }))
 }
 
-fn gallery(look: &Look, work: &Work, run: &Run, output: &Output, page: usize) -> Markup {
+fn gallery(look: &Look, work: &Work, run: &Run, output: &Output, page: usize) -> Html {
     let all = images::all(run, &output.images);
     let pages: Vec<_> = all.chunks(IMAGES_PER_PAGE).collect();
     let Some(&shown) = pages.get(page).or(pages.last()) else { return html! {} };

@@ -3,7 +3,7 @@
 use std::{ffi::OsString, ops::ControlFlow};
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::Source;
 use medveil_web::Look;
 
@@ -55,7 +55,7 @@ async fn read_input(work: &Work, source: &Source) -> Sample {
     .await
 }
 
-pub(crate) fn table(look: &Look, title: &str, sample: &Sample) -> Markup {
+pub(crate) fn table(look: &Look, title: &str, sample: &Sample) -> Html {
     let rows = match sample {
         Ok(rows) => rows,
         Err(failed) => return failure::explained(look, failed),

@@ -1,6 +1,6 @@
 //! The header and footer of the desk's pages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_web::{
     Look,
     page::{Site, emblem},
@@ -16,7 +16,7 @@ pub(crate) static SITE: Site = Site::new(
     },
 );
 
-fn header(look: &Look) -> Markup {
+fn header(look: &Look) -> Html {
     html! {
         header .top {
             a .brand href="/"

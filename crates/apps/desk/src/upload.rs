@@ -14,7 +14,7 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_errors::message;
 use medveil_platform::paths;
 use medveil_scratch::{SealedNames, Storage};
@@ -106,7 +106,7 @@ pub(super) async fn ask_again(visitor: Visitor, request: Request, next: Next) ->
 }
 
 /// The forms that take files. `query` may name the study or the work that they are for.
-pub(crate) fn forms(look: &Look, query: &str) -> Markup {
+pub(crate) fn forms(look: &Look, query: &str) -> Html {
     html! {
         (drop_zone(look, &format!("/files{query}")))
         details .panel {
@@ -122,7 +122,7 @@ pub(crate) fn forms(look: &Look, query: &str) -> Markup {
     }
 }
 
-fn drop_zone(look: &Look, url: &str) -> Markup {
+fn drop_zone(look: &Look, url: &str) -> Html {
     html! {
         form .drop method="post" action=(url) enctype="multipart/form-data" data-most=(MAX_BYTES)
             data-busy=(look.say("Copying. Keep this tab open: ", "正在复制，请勿关闭此页："))
@@ -166,7 +166,7 @@ fn drop_zone(look: &Look, url: &str) -> Markup {
     }
 }
 
-fn row(look: &Look, work: &Work) -> Markup {
+fn row(look: &Look, work: &Work) -> Html {
     let (page, tone, status) = status(look, work);
     html! {
         a href=(work.url(page)) { bdi { (work.title()) } }

@@ -1,7 +1,7 @@
 //! The contents of the pages.
 
-use axum::response::Html;
-use maud::{Markup, html};
+use axum::response;
+use maud::{Html, html};
 use medveil_enclave::remote::Home;
 use medveil_enclave::report::{self, both};
 use medveil_enclave::{EnclaveError, Files, Member, Role, Run, RunView, Script, Status};
@@ -18,15 +18,15 @@ pub struct Place {
     pub token: String,
 }
 
-pub(crate) fn frame(body: &Markup, language: Language) -> Html<String> {
+pub(crate) fn frame(body: &Html, language: Language) -> response::Html<String> {
     let style = [report::STYLE, include_str!("style.css")].concat();
     let title = language.say("Hosted study", "托管研究");
     let page = medveil_page::document_with_style(title, body, language, &style);
     // The frame is that of reports, whose policy forbids forms.
-    Html(page.replacen("form-action 'none'", "form-action 'self'", 1))
+    response::Html(page.replacen("form-action 'none'", "form-action 'self'", 1))
 }
 
-pub(crate) fn sign_in(error: Option<&EnclaveError>) -> Markup {
+pub(crate) fn sign_in(error: Option<&EnclaveError>) -> Html {
     html! {
         h1 { (say("Sign in to a hosted study", "登录托管研究")) }
         @if let Some(error) = error { (alert(error)) }
@@ -40,7 +40,7 @@ pub(crate) fn sign_in(error: Option<&EnclaveError>) -> Markup {
     }
 }
 
-pub(crate) fn failure(error: &EnclaveError) -> Markup {
+pub(crate) fn failure(error: &EnclaveError) -> Html {
     html! {
         (back(&Place::default()))
         h1 { (say("That did not work", "操作未完成")) }
@@ -48,7 +48,7 @@ pub(crate) fn failure(error: &EnclaveError) -> Markup {
     }
 }
 
-pub(crate) fn signed_in(member: &Member, content: &Markup) -> Markup {
+pub(crate) fn signed_in(member: &Member, content: &Html) -> Html {
     html! {
         form .account method="post" action="/sign-out" {
             (name(member.name())) button .quiet { (say("Sign out", "退出")) }
@@ -58,7 +58,7 @@ pub(crate) fn signed_in(member: &Member, content: &Markup) -> Markup {
 }
 
 /// A study with its runs, and for a researcher the form that submits a script.
-pub fn home(Home { study, role, runs }: &Home, place: &Place) -> Markup {
+pub fn home(Home { study, role, runs }: &Home, place: &Place) -> Html {
     html! {
         h1 { (name(&study.name)) }
         p { (name(&study.purpose)) }
@@ -91,7 +91,7 @@ pub fn home(Home { study, role, runs }: &Home, place: &Place) -> Markup {
 }
 
 /// A run's progress and results, or its review.
-pub fn run(view: &RunView, place: &Place) -> Markup {
+pub fn run(view: &RunView, place: &Place) -> Html {
     let RunView { run, submission, results, held, .. } = view;
     if let Some(held) = held {
         return crate::review::page(view, held, place);
@@ -130,7 +130,7 @@ pub fn run(view: &RunView, place: &Place) -> Markup {
     }
 }
 
-pub(crate) fn heading(run: &Run, place: &Place) -> Markup {
+pub(crate) fn heading(run: &Run, place: &Place) -> Html {
     html! {
         (back(place))
         h1 { (name(&run.title)) }
@@ -138,7 +138,7 @@ pub(crate) fn heading(run: &Run, place: &Place) -> Markup {
     }
 }
 
-pub(crate) fn script(script: &Script) -> Markup {
+pub(crate) fn script(script: &Script) -> Html {
     html! {
         h2 { (say("Script", "脚本")) }
         @for (file, text) in script.files() { h3 { (name(file)) } pre { (text) } }
@@ -146,7 +146,7 @@ pub(crate) fn script(script: &Script) -> Markup {
 }
 
 /// The outputs among released results.
-pub(crate) fn outputs(results: &Files) -> Markup {
+pub(crate) fn outputs(results: &Files) -> Html {
     html! {
         @for (path, text) in results {
             @if let Some(file) = path.strip_prefix("output/") {
@@ -157,12 +157,12 @@ pub(crate) fn outputs(results: &Files) -> Markup {
     }
 }
 
-pub(crate) fn back(place: &Place) -> Markup {
+pub(crate) fn back(place: &Place) -> Html {
     let home = if place.base.is_empty() { "/" } else { &place.base };
     html! { p .kicker { a href=(home) { (say("All runs", "全部运行记录")) } } }
 }
 
-fn submit_form(Place { base, token }: &Place) -> Markup {
+fn submit_form(Place { base, token }: &Place) -> Html {
     html! {
         h2 { (say("Write a script", "编写脚本")) }
         p { (say(
@@ -192,7 +192,7 @@ fn submit_form(Place { base, token }: &Place) -> Markup {
     }
 }
 
-fn alert(error: &EnclaveError) -> Markup {
+fn alert(error: &EnclaveError) -> Html {
     let words = Words::from(error.to_message());
     html! { div .verdict.breached role="alert" { p { (say(&words.en, &words.zh)) } } }
 }

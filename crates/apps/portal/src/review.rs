@@ -1,6 +1,6 @@
 //! The one page of a review: the outputs, beside the script and everything released before.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_enclave::check::{Checked, LOG, has_small_count};
 use medveil_enclave::report::{self, both};
 use medveil_enclave::{Held, RunView, Status};
@@ -8,7 +8,7 @@ use medveil_page::{name, say};
 
 use crate::pages::{self, Place};
 
-pub(crate) fn page(view: &RunView, held: &Held, place: &Place) -> Markup {
+pub(crate) fn page(view: &RunView, held: &Held, place: &Place) -> Html {
     let RunView { purpose, run, submission, earlier, .. } = view;
     html! {
         (pages::heading(run, place))
@@ -41,7 +41,7 @@ pub(crate) fn page(view: &RunView, held: &Held, place: &Place) -> Markup {
 }
 
 /// The answer to a decision.
-pub(crate) fn recorded(status: Status) -> Markup {
+pub(crate) fn recorded(status: Status) -> Html {
     html! {
         (pages::back(&Place::default()))
         h1 { (say("Your decision is recorded", "已记录您的决定")) }
@@ -55,7 +55,7 @@ pub(crate) fn recorded(status: Status) -> Markup {
     }
 }
 
-fn decision_forms(held: &Held, token: &str) -> Markup {
+fn decision_forms(held: &Held, token: &str) -> Html {
     html! {
         h2 { (say("Held outputs", "待审结果")) }
         form method="post" {
@@ -80,7 +80,7 @@ fn decision_forms(held: &Held, token: &str) -> Markup {
     }
 }
 
-fn output(output: &Checked) -> Markup {
+fn output(output: &Checked) -> Html {
     html! {
         h3 { (name(&output.name)) }
         @match &output.content {

@@ -7,7 +7,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use maud::Markup;
+use maud::Html;
 use medveil_enclave::{EnclaveError, Member};
 use medveil_words::Language;
 use sha2::{Digest, Sha256};
@@ -38,7 +38,7 @@ impl Visitor {
         task.await.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())
     }
 
-    pub(crate) fn page(&self, body: &Markup) -> Response {
+    pub(crate) fn page(&self, body: &Html) -> Response {
         pages::frame(body, self.language).into_response()
     }
 

@@ -24,6 +24,9 @@ mod types;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+// It has no code, and only enables features of other crates.
+#[cfg(feature = "shared-build")]
+use medveil_workspace_features as _;
 use pyo3::prelude::*;
 use pyo3::types::PyCapsule;
 

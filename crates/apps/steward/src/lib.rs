@@ -27,3 +27,7 @@ pub mod parser;
 pub mod program;
 pub mod resources;
 pub mod signals;
+
+// It has no code, and only enables features of other crates.
+#[cfg(feature = "default")]
+use medveil_workspace_features as _;

@@ -11,7 +11,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use medveil_words::Language;
 use sha2::{Digest, Sha256};
 
@@ -23,26 +23,26 @@ const LANDMARK: &str = include_str!("landmark.css");
 pub const SCRIPT: &str = include_str!("language.js");
 
 /// A page with this body, which opens in the language `first`. It loads nothing from elsewhere.
-pub fn document(title: &str, body: &Markup, first: Language) -> String {
+pub fn document(title: &str, body: &Html, first: Language) -> String {
     styled(title, body, first, STYLE, &frozen_switch(first))
 }
 
 /// A [`document`] whose tables wrap on a phone. The style of `document` itself is frozen, because
 /// stored incident reports must re-render byte for byte.
-pub fn responsive_document(title: &str, body: &Markup, first: Language) -> String {
+pub fn responsive_document(title: &str, body: &Html, first: Language) -> String {
     styled(title, body, first, &[STYLE, NARROW].concat(), &frozen_switch(first))
 }
 
 /// A [`responsive_document`] with further style rules. Its language switch is inside a landmark,
 /// where screen readers find it.
-pub fn document_with_style(title: &str, body: &Markup, first: Language, css: &str) -> String {
+pub fn document_with_style(title: &str, body: &Html, first: Language, css: &str) -> String {
     let switch = html! { nav .languages aria-label="语言 / Language" {
         @for (button, label) in languages(first) { (button) (label) }
     } };
     styled(title, body, first, &[STYLE, NARROW, LANDMARK, css].concat(), &switch)
 }
 
-fn frozen_switch(first: Language) -> Markup {
+fn frozen_switch(first: Language) -> Html {
     let all = languages(first);
     html! {
         @for (button, _) in &all { (button) }
@@ -51,7 +51,7 @@ fn frozen_switch(first: Language) -> Markup {
 }
 
 /// The radio button and the label of each language.
-fn languages(first: Language) -> [(Markup, Markup); 2] {
+fn languages(first: Language) -> [(Html, Html); 2] {
     let all =
         [(Language::Zh, "lang-zh", "zh-Hans", "中文"), (Language::En, "lang-en", "en", "English")];
     all.map(|(language, id, tag, name)| {
@@ -63,7 +63,12 @@ fn languages(first: Language) -> [(Markup, Markup); 2] {
     })
 }
 
-fn styled(title: &str, body: &Markup, first: Language, css: &str, switch: &Markup) -> String {
+/// Whether a part of a page has no content.
+pub fn is_empty(part: &Html) -> bool {
+    part.clone().into_string().is_empty()
+}
+
+fn styled(title: &str, body: &Html, first: Language, css: &str, switch: &Html) -> String {
     let allowed = |text: &str| format!("'sha256-{}'", STANDARD.encode(Sha256::digest(text)));
     let policy = format!(
         "default-src 'none'; style-src {}; script-src {}; base-uri 'none'; form-action 'none'",
@@ -80,12 +85,12 @@ fn styled(title: &str, body: &Markup, first: Language, css: &str, switch: &Marku
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="referrer" content="no-referrer";
                 title { "Medveil · " (title) }
-                style { (PreEscaped(css)) }
+                style { (Html::from_already_escaped(css.to_owned())) }
             }
             body {
                 (switch)
                 main { (body) }
-                script { (PreEscaped(SCRIPT)) }
+                script { (Html::from_already_escaped_const(SCRIPT)) }
             }
         }
     }
@@ -93,11 +98,11 @@ fn styled(title: &str, body: &Markup, first: Language, css: &str, switch: &Marku
 }
 
 /// A text in both languages.
-pub fn say(en: &str, zh: &str) -> Markup {
+pub fn say(en: &str, zh: &str) -> Html {
     html! { span .en lang="en" { (en) } span .zh lang="zh-Hans" { (zh) } }
 }
 
 /// A name or a code, the same in both languages.
-pub fn name(name: &str) -> Markup {
+pub fn name(name: &str) -> Html {
     html! { bdi .v translate="no" { (name) } }
 }

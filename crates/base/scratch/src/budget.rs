@@ -42,5 +42,5 @@ impl Drop for Budget {
 
 fn take_from(counter: &AtomicUsize, bytes: usize) -> bool {
     let subtract = |left: usize| left.checked_sub(bytes);
-    counter.fetch_update(Ordering::Relaxed, Ordering::Relaxed, subtract).is_ok()
+    counter.try_update(Ordering::Relaxed, Ordering::Relaxed, subtract).is_ok()
 }

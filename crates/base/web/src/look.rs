@@ -6,7 +6,7 @@ use axum::{
     extract::Query,
     http::{HeaderMap, HeaderValue, Uri, header, request::Parts},
 };
-use maud::Markup;
+use maud::Html;
 use medveil_words::{Language, Text};
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 
@@ -77,7 +77,7 @@ pub struct Look {
     pub address: String,
     pub viewer: Arc<Viewer>,
     /// A warning that is shown above the content.
-    pub notice: Option<Box<Markup>>,
+    pub notice: Option<Box<Html>>,
     /// Whether the visitor has just chosen the language or the colours.
     chosen: (bool, bool),
 }

@@ -4,9 +4,9 @@ use axum::{
     extract::Request,
     http::{HeaderValue, StatusCode, header},
     middleware::Next,
-    response::{Html, IntoResponse as _, Response},
+    response::{self, IntoResponse as _, Response},
 };
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use medveil_words::{Language, Text};
 
 use crate::{
@@ -16,12 +16,12 @@ use crate::{
 
 /// The parts of the frame that differ between the desk and a node's console.
 pub struct Site {
-    header: fn(&Look) -> Markup,
+    header: fn(&Look) -> Html,
     footer: Text,
 }
 
 impl Site {
-    pub const fn new(header: fn(&Look) -> Markup, footer: Text) -> Self {
+    pub const fn new(header: fn(&Look) -> Html, footer: Text) -> Self {
         Self { header, footer }
     }
 }
@@ -52,7 +52,7 @@ impl Page {
     }
 
     /// The page with this content.
-    pub fn body(self, content: Markup) -> Response {
+    pub fn body(self, content: Html) -> Response {
         let Self { look, site, title, status, scripts } = self;
         let page = html! {
             (DOCTYPE)
@@ -80,7 +80,7 @@ impl Page {
                 }
             }
         };
-        let mut response = (status, Html(page.into_string())).into_response();
+        let mut response = (status, response::Html(page.into_string())).into_response();
         secure(&mut response);
         if status == StatusCode::UNAUTHORIZED {
             // Required by RFC 9110, 15.5.2. Browsers ask for nothing, since they do not know it.
@@ -93,8 +93,8 @@ impl Page {
 }
 
 /// A part of a page, which a script puts into it.
-pub fn fragment(content: Markup) -> Response {
-    let mut response = Html(content.into_string()).into_response();
+pub fn fragment(content: Html) -> Response {
+    let mut response = response::Html(content.into_string()).into_response();
     secure(&mut response);
     response
 }
@@ -117,7 +117,7 @@ fn secure(response: &mut Response) {
 }
 
 /// The emblem: a veil over three records.
-pub fn emblem() -> Markup {
+pub fn emblem() -> Html {
     html! {
         svg viewBox="0 0 24 24" width="22" height="22" aria-hidden="true" {
             path .records d="M4 6h16M4 12h16M4 18h16" {}
@@ -126,7 +126,7 @@ pub fn emblem() -> Markup {
     }
 }
 
-fn footer(look: &Look, site: &Site) -> Markup {
+fn footer(look: &Look, site: &Site) -> Html {
     let other = match look.language {
         Language::En => ("zh", "中文", Language::Zh),
         Language::Zh => ("en", "English", Language::En),

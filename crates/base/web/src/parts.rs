@@ -1,6 +1,7 @@
 //! Tables, figures and status marks.
 
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
+pub use medveil_page::is_empty;
 
 use crate::Look;
 
@@ -38,7 +39,7 @@ pub enum Tone {
 }
 
 /// A word about the state of something.
-pub fn mark(tone: Tone, word: impl Render) -> Markup {
+pub fn mark(tone: Tone, word: impl ToHtml) -> Html {
     let class = match tone {
         Tone::Good => "mark good",
         Tone::Bad => "mark bad",
@@ -54,8 +55,8 @@ pub fn table(
     look: &Look,
     caption: &str,
     columns: &[(&str, bool)],
-    rows: impl IntoIterator<Item = Vec<Markup>>,
-) -> Markup {
+    rows: impl IntoIterator<Item = Vec<Html>>,
+) -> Html {
     let mut rows = rows.into_iter().peekable();
     html! {
         @if rows.peek().is_none() {
@@ -79,7 +80,7 @@ pub fn table(
 }
 
 /// A row of a [`table`].
-pub fn cells(columns: &[(&str, bool)], row: Vec<Markup>) -> Markup {
+pub fn cells(columns: &[(&str, bool)], row: Vec<Html>) -> Html {
     html! {
         tr {
             @for ((name, is_number), cell) in columns.iter().zip(row) {
@@ -90,7 +91,7 @@ pub fn cells(columns: &[(&str, bool)], row: Vec<Markup>) -> Markup {
 }
 
 /// Names with their values.
-pub fn facts(pairs: impl IntoIterator<Item = (String, Markup)>) -> Markup {
+pub fn facts(pairs: impl IntoIterator<Item = (String, Html)>) -> Html {
     html! {
         dl .facts {
             @for (name, value) in pairs { div { dt { (name) } dd { (value) } } }
@@ -99,7 +100,7 @@ pub fn facts(pairs: impl IntoIterator<Item = (String, Markup)>) -> Markup {
 }
 
 /// Folds away hashes, block heights and proofs.
-pub fn technical(look: &Look, content: impl Render) -> Markup {
+pub fn technical(look: &Look, content: impl ToHtml) -> Html {
     html! {
         details .technical {
             summary { (look.say("Proof and technical details", "存证与技术细节")) }
@@ -109,7 +110,7 @@ pub fn technical(look: &Look, content: impl Render) -> Markup {
 }
 
 /// Large figures, each with its name and a remark.
-pub fn figures<'a>(figures: impl IntoIterator<Item = (&'a str, String, Markup)>) -> Markup {
+pub fn figures<'a>(figures: impl IntoIterator<Item = (&'a str, String, Html)>) -> Html {
     html! {
         dl .figures {
             @for (name, figure, remark) in figures {

@@ -376,7 +376,8 @@ impl Place {
 async fn read_places(places: &impl Blob, from: u64, count: u64) -> Result<Vec<Place>, Error> {
     let (at, length) = (from % PLACES * PLACE_BYTES, (count * PLACE_BYTES) as usize);
     let bytes = places.read_at(at, length, ReadOptions::default()).await?.coalesce();
-    Ok(bytes.as_ref().chunks_exact(PLACE_BYTES as usize).map(Place::read).collect())
+    let (places, _) = bytes.as_ref().as_chunks::<{ PLACE_BYTES as usize }>();
+    Ok(places.iter().map(|place| Place::read(place)).collect())
 }
 
 async fn read_place(places: &impl Blob, height: u64) -> Result<Place, Error> {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_evidence::{Statement, Subject};
 use medveil_ledger::state::incident::{Incident, IncidentCause};
 use medveil_ledger::{AccountId, Action, Digest, OrganisationId, Outcome, PublicKey};
@@ -44,23 +44,23 @@ pub(crate) fn style() -> Digest {
     sha256(document("", &html! { p {} }, Language::En).as_bytes())
 }
 
-fn text(text: Text) -> Markup {
+fn text(text: Text) -> Html {
     say(text.en, text.zh)
 }
 
-fn words(words: &Words) -> Markup {
+fn words(words: &Words) -> Html {
     say(&words.en, &words.zh)
 }
 
-fn hash(value: impl ToString) -> Markup {
+fn hash(value: impl ToString) -> Html {
     html! { span .hash.v translate="no" { (value.to_string()) } }
 }
 
-fn fact(en: &str, zh: &str, value: Markup) -> Markup {
+fn fact(en: &str, zh: &str, value: Html) -> Html {
     html! { div { dt { (say(en, zh)) } dd { (value) } } }
 }
 
-fn table(columns: &[Text], rows: Markup) -> Markup {
+fn table(columns: &[Text], rows: Html) -> Html {
     html! { div .scroll { table {
         thead { tr { @for column in columns { th .tag scope="col" { (text(*column)) } } } }
         tbody { (rows) }
@@ -68,7 +68,7 @@ fn table(columns: &[Text], rows: Markup) -> Markup {
 }
 
 /// A reference to an exhibit.
-fn see(exhibit: Option<usize>) -> Markup {
+fn see(exhibit: Option<usize>) -> Html {
     html! { @if let Some(number) = exhibit { span .tag { "E" (number) } } }
 }
 
@@ -81,12 +81,12 @@ fn short(text: &str) -> String {
     text.split('/').map(cut).collect::<Vec<_>>().join("/")
 }
 
-fn organisation(checked: &Checked, id: OrganisationId) -> Markup {
+fn organisation(checked: &Checked, id: OrganisationId) -> Html {
     let full = checked.records.name(id);
     html! { (name(&full)) @if full != id.as_str() { " (" (name(id.as_str())) ")" } }
 }
 
-fn drill() -> Markup {
+fn drill() -> Html {
     html! { div .verdict.breached { p .say { (text(DRILL)) } } }
 }
 
@@ -124,7 +124,7 @@ fn ground(cause: IncidentCause) -> Text {
     }
 }
 
-fn head(checked: &Checked, incident: Option<&Incident>) -> Markup {
+fn head(checked: &Checked, incident: Option<&Incident>) -> Html {
     let Checked { dossier, readings, records, affected, .. } = checked;
     let title = dossier.case.as_ref().map(|case| case.emergency.title());
     let title = title.or(incident.map(|incident| cause(incident.cause))).unwrap_or_default();
@@ -182,7 +182,7 @@ fn head(checked: &Checked, incident: Option<&Incident>) -> Markup {
     } }
 }
 
-fn statement(checked: &Checked, case: &Case) -> Markup {
+fn statement(checked: &Checked, case: &Case) -> Html {
     html! { section {
         h2 { (say("What the organisation states", "机构陈述")) }
         p .note {
@@ -209,7 +209,7 @@ fn statement(checked: &Checked, case: &Case) -> Markup {
     } }
 }
 
-fn affected(checked: &Checked) -> Markup {
+fn affected(checked: &Checked) -> Html {
     let (impact, records) = (checked.impact(), &checked.records);
     let affected = &impact.data;
     let columns = [
@@ -298,7 +298,7 @@ fn affected(checked: &Checked) -> Markup {
 }
 
 /// Says that more may be affected, as the report's version does.
-fn incomplete(checked: &Checked) -> Markup {
+fn incomplete(checked: &Checked) -> Html {
     if checked.dossier.counts_referrals() {
         return say(
             "A part of the trail could not be read: more may be affected.",
@@ -364,7 +364,7 @@ fn describe(checked: &Checked, action: &Action) -> Text {
     if checked.dossier.page == 1 { action.spec().doc } else { action.description() }
 }
 
-fn time_line(checked: &Checked) -> Markup {
+fn time_line(checked: &Checked) -> Html {
     let keys = keys(checked);
     let columns = [
         Text::new("Time (UTC)", "时间（UTC）"),
@@ -412,7 +412,7 @@ fn time_line(checked: &Checked) -> Markup {
     } }
 }
 
-fn signers(checked: &Checked) -> Markup {
+fn signers(checked: &Checked) -> Html {
     let mut keys: Vec<_> = keys(checked).into_iter().collect();
     keys.sort_by_key(|(_, number)| *number);
     let columns = [
@@ -443,7 +443,7 @@ fn signers(checked: &Checked) -> Markup {
     html! { section { h2 { (say("Who signed what", "签署者")) } (table(&columns, rows)) } }
 }
 
-fn notices(checked: &Checked, case: &Case) -> Markup {
+fn notices(checked: &Checked, case: &Case) -> Html {
     let columns =
         [Text::new("Law", "依据"), Text::new("To whom", "通知对象"), Text::new("When", "时限")];
     let mut duties = checked.impact().duties(&case.laws, case.discovered_ms);
@@ -466,7 +466,7 @@ fn notices(checked: &Checked, case: &Case) -> Markup {
     } }
 }
 
-fn method(checked: &Checked) -> Markup {
+fn method(checked: &Checked) -> Html {
     let dossier = serde_json::to_vec(&checked.dossier).expect("a dossier has string keys");
     html! { section .evidence {
         h2 { (say("How to check this report", "核验方法")) }
@@ -522,7 +522,7 @@ fn method(checked: &Checked) -> Markup {
     } }
 }
 
-fn exhibits(checked: &Checked) -> Markup {
+fn exhibits(checked: &Checked) -> Html {
     let columns = [
         Text::new("Exhibit", "证据"),
         Text::new("Shows, and SHA-256 of its file", "内容及文件的 SHA-256"),
@@ -549,7 +549,7 @@ fn exhibits(checked: &Checked) -> Markup {
     html! { section { h2 { (say("Exhibits", "证据清单")) } (table(&columns, rows)) } }
 }
 
-fn signatures() -> Markup {
+fn signatures() -> Html {
     let columns = [
         Text::new("Role", "角色"),
         Text::new("Name", "姓名"),

@@ -158,13 +158,12 @@ fn hash(bytes: &[u8]) -> (u64, bool) {
     const K0: u64 = 0xa076_1d64_78bd_642f;
     const K1: u64 = 0xe703_7ed1_a0b4_28db;
     let (mut state, mut seen) = (K0, 0);
-    let mut chunks = bytes.chunks_exact(8);
-    for chunk in &mut chunks {
+    let (chunks, rest) = bytes.as_chunks::<8>();
+    for chunk in chunks {
         let word = word(chunk);
         state = fold(state ^ word, K1);
         seen |= word;
     }
-    let rest = chunks.remainder();
     let last = match (bytes.last_chunk::<8>(), rest.len()) {
         (_, 0) => 0,
         (Some(tail), _) => u64::from_le_bytes(*tail),

@@ -21,7 +21,7 @@ impl Palette {
         let table = |element| -> Option<Vec<u16>> {
             let bytes = set.value(Tag(0x0028, element))?;
             if bytes.len() >= 2 * count {
-                bytes.chunks_exact(2).map(|entry| set.encoding.number(entry)).collect()
+                bytes.as_chunks::<2>().0.iter().map(|entry| set.encoding.number(entry)).collect()
             } else {
                 Some(bytes.get(..count)?.iter().copied().map(u16::from).collect())
             }

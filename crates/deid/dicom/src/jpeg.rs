@@ -109,7 +109,7 @@ impl<'a> Header<'a> {
         let [count, selected @ .., _, _, shift] = scan else { return Err(Damaged) };
         let is_plain = *count == samples
             && *shift == 0
-            && colours.chunks_exact(3).all(|colour| colour[1] == 0x11)
+            && colours.as_chunks().0.iter().all(|[_, sampling, _]| *sampling == 0x11)
             && selected.iter().step_by(2).eq(colours.iter().step_by(3));
         if is_plain { Ok(Header { precision, data }) } else { Err(Unread) }
     }

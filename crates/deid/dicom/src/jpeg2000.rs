@@ -150,7 +150,7 @@ impl<'a> Header<'a> {
             return Err(Damaged);
         }
         let (depth, precision) = (colours[0], usize::from(colours[0] & 0x7f) + 1);
-        let is_plain = colours.chunks_exact(3).all(|colour| colour == [depth, 1, 1]);
+        let is_plain = colours.as_chunks().0.iter().all(|colour| *colour == [depth, 1, 1]);
         if !is_plain || !matches!(shape.samples, 1 | 3) || precision > shape.width * 8 {
             return Err(Unread);
         }

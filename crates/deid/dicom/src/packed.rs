@@ -168,7 +168,7 @@ impl Frames {
     /// Converts a frame between the order of its pixels and the order in which they are stored.
     pub fn swap_words(&self, frame: &mut [u8]) {
         if let Layout::Native { is_swapped: true, .. } = self.layout {
-            frame.chunks_exact_mut(2).for_each(<[u8]>::reverse);
+            frame.as_chunks_mut::<2>().0.iter_mut().for_each(|sample| sample.reverse());
         }
     }
 

@@ -291,7 +291,7 @@ impl<'a> Reader<'a> {
             return colour(ink).unwrap_or(Colour::BLACK).blends_with(highlight);
         }
         let is_unknown = is_in_shape || self.is_in_table && self.has_shaded_cells;
-        let page = Some(Colour::WHITE).filter(|_| !is_unknown);
+        let page = (!is_unknown).then_some(Colour::WHITE);
         let paper = colour(shading).or(colour(paragraph_shading)).or(page);
         colour(ink).zip(paper).is_some_and(|(ink, paper)| ink.blends_with(paper))
     }

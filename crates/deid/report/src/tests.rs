@@ -411,7 +411,8 @@ fn a_need_is_met_only_within_the_loss_that_its_precision_tolerates() {
             entry: Entry { all, ..Entry::default() },
         }];
         assert_eq!(conclusion.needs().unwrap().en.ends_with("are met."), is_met, "{need}");
-        assert_eq!(html::verdict_panel(&conclusion, Language::En).0.contains(">Met<"), is_met);
+        let panel = html::verdict_panel(&conclusion, Language::En).into_string();
+        assert_eq!(panel.contains(">Met<"), is_met);
     }
 }
 

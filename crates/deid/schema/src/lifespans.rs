@@ -181,7 +181,7 @@ fn year(value_type: ValueType, cell: &str, day: Option<Date>) -> Option<i16> {
     let year = match (value_type, day) {
         (ValueType::Year, _) => text::integer(cell.trim())?.parse().ok()?,
         (ValueType::Period, _) | (_, None) => dates::year_of_period(cell.trim())?,
-        (_, Some(day)) => Some(day.year()).filter(|_| !dates::is_placeholder(day))?,
+        (_, Some(day)) => (!dates::is_placeholder(day)).then(|| day.year())?,
     };
     i16::try_from(year).ok().filter(|year| (1880..2250).contains(year))
 }

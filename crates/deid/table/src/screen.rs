@@ -186,7 +186,7 @@ impl CellScreen {
                 continue;
             }
             let canonical = canonical(patient).unwrap_or(patient);
-            let subject = Some(Secret(canonical)).filter(|_| !patient.is_empty());
+            let subject = (!patient.is_empty()).then_some(Secret(canonical));
             let cell = Cell { value: Secret(text), subject, record, occurrence: at as u32 };
             let residual = || Some((Notice::Residual(identifiers.find(text, patient)?.kind), None));
             let treated =

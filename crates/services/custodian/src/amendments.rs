@@ -360,7 +360,7 @@ fn changed_columns(plan: &Plan, file: &SchemaFile, found: &Schema) -> Vec<(Colum
     // The check also finds variables, such as the new items of a long table.
     for (new, _) in checked.placed() {
         if let Some(old) = registered.columns.iter().find(|old| old.name == new.name) {
-            changed.extend(Some((old, new)).filter(|_| old != new).and_then(amendment));
+            changed.extend((old != new).then_some((old, new)).and_then(amendment));
         } else if !new.follows_host() {
             let mut emptied = new.clone();
             (emptied.remove, emptied.key) = (true, None);

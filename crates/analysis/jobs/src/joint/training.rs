@@ -80,10 +80,10 @@ pub(super) fn write(
     for records in data.selection.by_patient().map(<[_]>::len) {
         gradient.fill(0.0);
         let mut loss = 0.0;
-        for at in next..next + records {
+        for (at, outcome) in (next..).zip(&data.outcomes[next..next + records]) {
             inputs.clear();
             inputs.extend(matrix.row(at));
-            loss += step.gradient(weights, &inputs, data.outcomes[at], &mut gradient);
+            loss += step.gradient(weights, &inputs, *outcome, &mut gradient);
         }
         next += records;
         numbers[0] += i128::from(quarter);

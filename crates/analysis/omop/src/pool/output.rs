@@ -119,7 +119,7 @@ impl ParquetFile {
                     column.append_option(value::date(cell).map(|day| day.day_number()));
                 }
                 Builder::Text(column) => {
-                    column.append_option(Some(cell).filter(|_| !cell.is_empty()))
+                    column.append_option(Some(cell).filter(|cell| !cell.is_empty()))
                 }
                 Builder::Empty => {}
             }

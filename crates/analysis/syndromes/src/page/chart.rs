@@ -1,7 +1,7 @@
 //! A series as bars, with the highest count that is no signal as a line. The table below it has the
 //! same numbers.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_report::html::say;
 
 use crate::watch::{Line, Method, iso};
@@ -13,7 +13,7 @@ const ABOVE: f64 = 14.0;
 const BELOW: f64 = 16.0;
 
 /// The last `most` counts of a series, judged by `method`. `id` tells its table from others.
-pub(super) fn chart(line: &Line, method: Method, most: usize, id: &str) -> Markup {
+pub(super) fn chart(line: &Line, method: Method, most: usize, id: &str) -> Html {
     let from = line.counts.len().saturating_sub(most);
     let counts = &line.counts[from..];
     let said = line.of(method).map(|said| &said[from..]).unwrap_or_default();

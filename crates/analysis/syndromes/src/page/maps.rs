@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_report::html::{name, say};
 
 use super::chart::figure;
@@ -17,7 +17,7 @@ const NAMED: usize = 10;
 /// The number of shades for districts with cases.
 const SHADES: f64 = 4.0;
 
-pub(super) fn maps(map: &Map, watch: &Watch, found: &[Found<'_>]) -> Markup {
+pub(super) fn maps(map: &Map, watch: &Watch, found: &[Found<'_>]) -> Html {
     let mut cases: BTreeMap<&str, BTreeMap<&str, f64>> = BTreeMap::new();
     for series in &watch.series {
         let cell = &series.cell;
@@ -60,7 +60,7 @@ pub(super) fn maps(map: &Map, watch: &Watch, found: &[Found<'_>]) -> Markup {
     } }
 }
 
-fn one(map: &Map, number: usize, cases: &BTreeMap<&str, f64>, signals: &BTreeSet<&str>) -> Markup {
+fn one(map: &Map, number: usize, cases: &BTreeMap<&str, f64>, signals: &BTreeSet<&str>) -> Html {
     let of = |area: &Area| area.names.iter().find_map(|name| cases.get_key_value(name.as_str()));
     let most = map.areas.iter().filter_map(of).map(|(_, cases)| *cases).fold(1.0, f64::max);
     let view = format!("-5 -5 {:.0} {:.0}", map.size.0 + 10.0, map.size.1 + 10.0);

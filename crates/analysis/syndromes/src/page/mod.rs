@@ -9,7 +9,7 @@ mod sections;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use medveil_deid_core::detect::Language;
 use medveil_report::html::say;
 use sha2::{Digest as _, Sha256};
@@ -68,7 +68,7 @@ pub fn page(watch: &Watch, live: Option<&Live>, map: Option<&Map>, first: Langua
     document(&body, live.map(|live| live.refresh), first)
 }
 
-fn document(body: &Markup, refresh: Option<u32>, first: Language) -> String {
+fn document(body: &Html, refresh: Option<u32>, first: Language) -> String {
     let allowed = |text: &str| format!("'sha256-{}'", STANDARD.encode(Sha256::digest(text)));
     let policy = format!(
         "default-src 'none'; style-src {}; script-src {}; base-uri 'none'; form-action 'none'",
@@ -89,7 +89,7 @@ fn document(body: &Markup, refresh: Option<u32>, first: Language) -> String {
                     noscript { meta http-equiv="refresh" content=(seconds); }
                 }
                 title { (first.say("Syndromes", "症候群监测")) " · Medveil" }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 input .toggle #lang-zh type="radio" name="language" value="zh-Hans"
@@ -101,7 +101,7 @@ fn document(body: &Markup, refresh: Option<u32>, first: Language) -> String {
                     label for="lang-en" lang="en" { "English" }
                 }
                 main { (body) }
-                script { (PreEscaped(SCRIPT)) }
+                script { (Html::from_already_escaped_const(SCRIPT)) }
             }
         }
     }

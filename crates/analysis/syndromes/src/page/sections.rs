@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_report::html::{name, say};
 use medveil_words::{Text, counted};
 
@@ -21,7 +21,7 @@ const DISTRICTS: usize = 200;
 const CHARTS: usize = 16;
 
 /// The headline: a summary of the signals of the last seven days.
-pub(super) fn verdict(found: &[Found<'_>]) -> Markup {
+pub(super) fn verdict(found: &[Found<'_>]) -> Html {
     let districts = |strong: bool| {
         let of = found.iter().filter(|found| !strong || found.is_strong());
         of.map(|found| found.cell.district.as_str()).collect::<BTreeSet<&str>>().len()
@@ -40,7 +40,7 @@ pub(super) fn verdict(found: &[Found<'_>]) -> Markup {
     }
 }
 
-pub(super) fn period(watch: &Watch, live: Option<&Live>) -> Markup {
+pub(super) fn period(watch: &Watch, live: Option<&Live>) -> Html {
     let (first, last) = (iso(watch.period.0), iso(watch.period.1));
     html! {
         @if watch.series.is_empty() { (say("No counts yet.", "尚无计数。")) } @else {
@@ -56,7 +56,7 @@ pub(super) fn period(watch: &Watch, live: Option<&Live>) -> Markup {
 }
 
 /// How far counts with noise can be trusted.
-pub(super) fn noise(noise: &Noise) -> Markup {
+pub(super) fn noise(noise: &Noise) -> Html {
     let (epsilon, hours) = (noise.epsilon().to_f64(), noise.hours());
     let deviation = noise.deviation_of_day();
     say(
@@ -73,7 +73,7 @@ pub(super) fn noise(noise: &Noise) -> Markup {
 }
 
 /// The name of a syndrome: that of its definition, or what the table says.
-pub(super) fn syndrome(text: &str) -> Markup {
+pub(super) fn syndrome(text: &str) -> Html {
     match Syndrome::named(&medveil_deid_core::cell::meaning(text)) {
         Some(definition) => say(definition.title.en, definition.title.zh),
         None if text.is_empty() => say("All cases", "全部病例"),
@@ -81,7 +81,7 @@ pub(super) fn syndrome(text: &str) -> Markup {
     }
 }
 
-fn district(text: &str) -> Markup {
+fn district(text: &str) -> Html {
     match text {
         "" => say("All districts", "全部地区"),
         crate::visit::UNKNOWN => say("Unknown", "不详"),
@@ -98,7 +98,7 @@ pub(super) fn weeks(series: &Series) -> (f64, f64) {
 }
 
 /// All districts with their cases, and where there are signals.
-pub(super) fn districts(watch: &Watch, found: &[Found<'_>]) -> Markup {
+pub(super) fn districts(watch: &Watch, found: &[Found<'_>]) -> Html {
     let syndromes: BTreeSet<&str> =
         watch.series.iter().map(|series| series.cell.syndrome.as_str()).collect();
     let all: BTreeSet<&str> =
@@ -156,7 +156,7 @@ pub(super) fn districts(watch: &Watch, found: &[Found<'_>]) -> Markup {
     } }
 }
 
-pub(super) fn signals(found: &[Found<'_>]) -> Markup {
+pub(super) fn signals(found: &[Found<'_>]) -> Html {
     html! { @if !found.is_empty() {
         h2 { (say("Signals", "信号")) }
         div .scroll { table {
@@ -189,7 +189,7 @@ pub(super) fn signals(found: &[Found<'_>]) -> Markup {
 }
 
 /// Charts of the series that matter most: with signals, then with most cases.
-pub(super) fn series(watch: &Watch, found: &[Found<'_>]) -> Markup {
+pub(super) fn series(watch: &Watch, found: &[Found<'_>]) -> Html {
     let mut order: Vec<(usize, f64, &Series)> = watch
         .series
         .iter()
@@ -230,7 +230,7 @@ pub(super) fn series(watch: &Watch, found: &[Found<'_>]) -> Markup {
 }
 
 /// The section on how the methods would have done on known outbreaks.
-pub(super) fn records(watch: &Watch) -> Markup {
+pub(super) fn records(watch: &Watch) -> Html {
     html! { @if !watch.records.is_empty() {
         h2 { (say("Past outbreaks", "既往暴发")) }
         div .scroll { table {
@@ -271,7 +271,7 @@ fn unit(method: Method, watch: &Watch) -> Text {
 }
 
 /// The systems whose messages are counted. A silent one makes counts too low.
-pub(super) fn senders(live: &Live) -> Markup {
+pub(super) fn senders(live: &Live) -> Html {
     html! { @if !live.senders.is_empty() {
         h2 { (say("Sources", "数据来源")) }
         div .scroll { table {
@@ -295,12 +295,12 @@ pub(super) fn senders(live: &Live) -> Markup {
     } }
 }
 
-fn trouble_in_words(trouble: Trouble) -> Markup {
+fn trouble_in_words(trouble: Trouble) -> Html {
     let words = trouble.words();
     say(words.en, words.zh)
 }
 
-pub(super) fn methods(live: Option<&Live>) -> Markup {
+pub(super) fn methods(live: Option<&Live>) -> Html {
     html! {
         h2 { (say("How to read this", "说明")) }
         @if let Some(live) = live.filter(|live| live.noise.is_none()) { p { (say(

@@ -1,6 +1,6 @@
 //! The document as one page without scripts.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use serde_json::Value;
 
 /// Renders the document in both languages. `maud` escapes all texts.
@@ -13,7 +13,7 @@ pub(super) fn render(document: &Value) -> String {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 title { (text(&info["title"])) " " (text(&info["version"])) }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 header {
@@ -44,7 +44,7 @@ pub(super) fn render(document: &Value) -> String {
 }
 
 /// The endpoints of one group.
-fn group(document: &Value, tag: &Value) -> Markup {
+fn group(document: &Value, tag: &Value) -> Html {
     html! {
         h2 id=(text(&tag["name"])) {
             (text(&tag["description"])) " " span lang="zh-CN" { (text(&tag["x-description-zh"])) }
@@ -67,7 +67,7 @@ fn group(document: &Value, tag: &Value) -> Markup {
     }
 }
 
-fn parameters(document: &Value, operation: &Value) -> Markup {
+fn parameters(document: &Value, operation: &Value) -> Html {
     let resolve = |parameter| resolved(document, parameter);
     html! {
         @if !items(&operation["parameters"]).is_empty() {
@@ -88,7 +88,7 @@ fn parameters(document: &Value, operation: &Value) -> Markup {
     }
 }
 
-fn answers(operation: &Value) -> Markup {
+fn answers(operation: &Value) -> Html {
     html! {
         p {
             @for (status, response) in members(&operation["responses"]) {
@@ -101,7 +101,7 @@ fn answers(operation: &Value) -> Markup {
 }
 
 /// A short text for a schema, with a link if it has a name.
-fn form(schema: &Value) -> Markup {
+fn form(schema: &Value) -> Html {
     if let Some(name) = schema["$ref"].as_str().and_then(|path| path.rsplit('/').next()) {
         return html! { a href={ "#schema-" (name) } { (name) } };
     }

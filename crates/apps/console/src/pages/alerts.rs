@@ -6,7 +6,7 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_alerts::Period;
 use medveil_ledger::{Measure, ObjectRef, measure::Cause};
 use medveil_protocol::{Alert, AlertDetail, Dismissal, List};
@@ -56,7 +56,7 @@ const STATUSES: [(&str, Text, Tone); 4] = [
     ("frozen", Text::new("frozen", "已冻结"), Tone::Good),
 ];
 
-fn status(look: &Look, value: &str) -> Markup {
+fn status(look: &Look, value: &str) -> Html {
     let known = STATUSES.iter().find(|(name, ..)| value == *name);
     let (_, text, tone) = *known.unwrap_or(&STATUSES[0]);
     parts::mark(tone, look.text(&text))
@@ -161,7 +161,7 @@ async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
 }
 
 /// The facts of an alert, each with its label.
-fn facts(look: &Look, alert: &Alert) -> Vec<(String, Markup)> {
+fn facts(look: &Look, alert: &Alert) -> Vec<(String, Html)> {
     let fact = |en, zh, value| (look.say(en, zh).to_owned(), value);
     let within = alert.within.as_deref().and_then(|text| text.parse::<Period>().ok());
     let mut facts = vec![
@@ -218,7 +218,7 @@ fn decisions(
     detail: &AlertDetail,
     place: &str,
     proposed: &[(ObjectRef, String)],
-) -> Markup {
+) -> Html {
     let digest = hex::encode(Sha256::digest(record(detail)));
     html! {
         section .panel {

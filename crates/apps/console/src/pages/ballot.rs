@@ -1,7 +1,7 @@
 //! A committee's vote on an application, with its reason.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Facts, ObjectRef, Outcome,
     action::RequestVote,
@@ -50,7 +50,7 @@ pub(super) fn section(
     request: &Request,
     terms: &Terms,
     actor: Option<&Actor>,
-) -> Markup {
+) -> Html {
     let missing =
         terms.approvals.committee.iter().filter(|member| !request.votes.contains_key(member));
     html! {
@@ -75,13 +75,7 @@ pub(super) fn section(
 }
 
 /// The reason and the buttons. Once a vote is `chosen`, only its button is shown.
-fn form(
-    look: &Look,
-    id: &str,
-    actor: &Actor,
-    checked: &Checked<'_>,
-    chosen: Option<bool>,
-) -> Markup {
+fn form(look: &Look, id: &str, actor: &Actor, checked: &Checked<'_>, chosen: Option<bool>) -> Html {
     let path = format!("/requests/{}", part(id));
     html! {
         form method="post" action={ (path) "/approve" } {
@@ -203,7 +197,7 @@ async fn forecast(
     names: &Names,
     actor: &Actor,
     action: &RequestVote,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let Some(account) = actor.accounts.first() else { return Ok(html! {}) };
     let mut rehearsal = Rehearsal::begin(visit).await?;
     let Some(said) = rehearsal.act(visit, *account, action.clone()).await? else {

@@ -1,6 +1,6 @@
 //! Block heights as times.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{Text, state::parameters::Parameters};
 use medveil_protocol::{BlockSummary, List, Record};
 
@@ -31,7 +31,7 @@ pub(super) async fn of(visit: &Visit, height: u64) -> Result<u64, Fault> {
 }
 
 /// A deadline as a time. A future one is estimated, since a busy chain makes blocks faster.
-pub(super) async fn deadline(visit: &Visit, height: u64) -> Result<Markup, Fault> {
+pub(super) async fn deadline(visit: &Visit, height: u64) -> Result<Html, Fault> {
     let (_, tip) = visit.tip().await?;
     if height <= tip.height {
         return Ok(parts::time(past(visit, height).await));

@@ -1,7 +1,7 @@
 //! Challenges: an auditor draws rows of a release at random, and checks them.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Digest, ReleaseId, Text,
     action::AuditChallenge,
@@ -41,7 +41,7 @@ pub(super) fn routes() -> Router<Console> {
 const ROWS: [(u32, &str); 3] = [(60, "5 %"), (300, "1 %"), (3000, "0.1 %")];
 
 /// The verdict on a challenge.
-fn verdict(look: &Look, value: &Challenge) -> Markup {
+fn verdict(look: &Look, value: &Challenge) -> Html {
     match (value.verdict, value.answer.is_none()) {
         (Some(Verdict::Passed), _) => parts::mark(Tone::Good, look.say("passed", "通过")),
         (Some(verdict), _) => html! {
@@ -131,7 +131,7 @@ async fn challenge(visit: Visit, Path(id): Path<String>) -> Result<Response, Fau
 }
 
 /// How the auditor checks the rows. That runs the contract's plan, so it needs the program.
-fn check(look: &Look, id: &str, value: &Challenge) -> Markup {
+fn check(look: &Look, id: &str, value: &Challenge) -> Html {
     let reader: String = value.reader.to_string().chars().take(16).collect();
     let secret = format!("challenge-of-{reader}.secret");
     html! {

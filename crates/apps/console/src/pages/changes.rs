@@ -1,6 +1,6 @@
 //! The changes that a measure makes: each thing as it is, and as it would be.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Measure, ObjectKind, ObjectRef, OrganisationId,
     measure::{Cause, Grounds},
@@ -28,12 +28,12 @@ use crate::{
 /// One thing that a measure changes.
 pub(super) struct Change {
     what: String,
-    before: Markup,
-    after: Markup,
+    before: Html,
+    after: Html,
 }
 
 /// The title of a measure, such as `Freeze dataset “Outpatient visits”`.
-pub(super) fn title(look: &Look, measure: &Measure) -> Markup {
+pub(super) fn title(look: &Look, measure: &Measure) -> Html {
     let member = |id: &OrganisationId| parts::name("organisation", id);
     let text = |text: &str| html! { bdi { (text) } };
     let (verb, of) = match measure {
@@ -79,7 +79,7 @@ pub(super) fn title(look: &Look, measure: &Measure) -> Markup {
 }
 
 /// The kind and title of an object, without a link.
-pub(super) fn thing(look: &Look, object: ObjectRef) -> Markup {
+pub(super) fn thing(look: &Look, object: ObjectRef) -> Html {
     let name = object.to_string();
     let (kind, id) = name.split_once('/').unwrap_or_default();
     html! {
@@ -99,7 +99,7 @@ fn issuer(certificate: &CertificateDer) -> String {
 }
 
 /// Changes as a table, the old value beside the new one.
-pub(super) fn table(look: &Look, changes: Vec<Change>) -> Markup {
+pub(super) fn table(look: &Look, changes: Vec<Change>) -> Html {
     let columns = [
         (look.say("Item", "项目"), false),
         (look.say("Before", "变更前"), false),
@@ -126,7 +126,7 @@ pub(super) async fn of(
         let id = id.to_string();
         format!("{} ({id})", names.of(&id))
     };
-    let one = |what: String, before: Markup, after: Markup| vec![Change { what, before, after }];
+    let one = |what: String, before: Html, after: Html| vec![Change { what, before, after }];
     Ok(match measure {
         Measure::AdmitOrganisation(admit) => {
             let none = || html! { "–" };
@@ -278,7 +278,7 @@ pub(super) fn parameter_name(look: &Look, parameter: Parameter) -> &'static str 
 }
 
 /// A parameter's value with its unit.
-pub(super) fn parameter_value(look: &Look, parameter: Parameter, value: u64) -> Markup {
+pub(super) fn parameter_value(look: &Look, parameter: Parameter, value: u64) -> Html {
     let unit = match parameter {
         Parameter::RequireCertificates | Parameter::RsaPasskeys => {
             let answer = if value == 0 { look.say("no", "否") } else { look.say("yes", "是") };
@@ -293,7 +293,7 @@ pub(super) fn parameter_value(look: &Look, parameter: Parameter, value: u64) -> 
 }
 
 /// The vote of a member, with the node that casts it.
-fn seat(look: &Look, seat: Option<&SeatClaim>) -> Markup {
+fn seat(look: &Look, seat: Option<&SeatClaim>) -> Html {
     html! {
         @match seat {
             Some(seat) => {
@@ -306,13 +306,13 @@ fn seat(look: &Look, seat: Option<&SeatClaim>) -> Markup {
 }
 
 /// The address of a member's validator.
-fn address(validators: Option<&Record<ValidatorSet>>, organisation: OrganisationId) -> Markup {
+fn address(validators: Option<&Record<ValidatorSet>>, organisation: OrganisationId) -> Html {
     let seats = validators.map_or(&[][..], |found| &found.value.validators);
     let seat = seats.iter().find(|seat| seat.organisation == organisation);
     html! { @match seat { Some(seat) => code { (seat.address) }, None => "–" } }
 }
 
-fn keys_of(keys: &KeySet) -> Markup {
+fn keys_of(keys: &KeySet) -> Html {
     html! {
         @for (key, used) in keys.iter() {
             div { code .name { (key) } " " small { (used) } }

@@ -1,7 +1,7 @@
 //! Citations: APA style in English, GB/T 7714 in Chinese.
 
 use chrono::{DateTime, Datelike as _};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::visit::{Fault, Look, Visit};
 
@@ -17,7 +17,7 @@ pub(super) struct Citation<'a> {
 
 impl Citation<'_> {
     /// The citation with a button that copies it. The page needs `research.js`.
-    pub(super) async fn section(&self, visit: &Visit) -> Result<Markup, Fault> {
+    pub(super) async fn section(&self, visit: &Visit) -> Result<Html, Fault> {
         let text = self.text(visit, &visit.status().await?.chain);
         Ok(html! {
             section {

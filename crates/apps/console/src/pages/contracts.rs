@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::{
     assess,
     plan::{Plan, builtin},
@@ -35,7 +35,7 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// Whether a contract is open.
-pub(super) fn state(look: &Look, value: &Contract) -> Markup {
+pub(super) fn state(look: &Look, value: &Contract) -> Html {
     let waits = !value.awaiting.is_empty();
     match value.standing {
         Standing::Open if waits => {
@@ -58,7 +58,7 @@ pub(super) fn list(
 }
 
 /// A contract's purposes and recipients, in one line.
-pub(super) fn purpose_and_recipients(look: &Look, names: &Names, terms: &Terms) -> Markup {
+pub(super) fn purpose_and_recipients(look: &Look, names: &Names, terms: &Terms) -> Html {
     let recipients = &terms.recipients;
     let roles = list(look, recipients.roles(), words::role);
     html! {
@@ -186,10 +186,7 @@ pub(super) fn plan_name(look: &Look, plan: Digest) -> &'static str {
 }
 
 /// What a contract assumes about its recipients, and demands of its sources.
-pub(super) async fn assumptions(
-    visit: &Visit,
-    contract: &Record<Contract>,
-) -> Result<Markup, Fault> {
+pub(super) async fn assumptions(visit: &Visit, contract: &Record<Contract>) -> Result<Html, Fault> {
     let (id, terms) = (&contract.id, &contract.value.terms);
     if let Some(hosting) = super::hosting::find(visit, id).await? {
         return Ok(super::hosting::terms(visit, &hosting));
@@ -204,7 +201,7 @@ pub(super) async fn assumptions(
 }
 
 /// The same in words. Unless the contract states assumptions, those of its plan apply.
-pub(super) fn premises(look: &Look, stated: Option<Assumptions>, plan: Option<&Plan>) -> Markup {
+pub(super) fn premises(look: &Look, stated: Option<Assumptions>, plan: Option<&Plan>) -> Html {
     let of_plan = plan.map(|plan| medveil_report::knowledge(assess::Knowledge::assumed_by(plan)));
     let known = stated.map(|stated| known(look, stated.knows));
     let facts = [
@@ -232,7 +229,7 @@ fn known(look: &Look, knows: Knowledge) -> &'static str {
 }
 
 /// A contract's Cedar policy, unless it is empty.
-pub(super) fn policy(look: &Look, text: &str) -> Markup {
+pub(super) fn policy(look: &Look, text: &str) -> Html {
     html! {
         @if !text.is_empty() { h2 { (look.say(
             "Further restrictions",
@@ -242,7 +239,7 @@ pub(super) fn policy(look: &Look, text: &str) -> Markup {
 }
 
 /// The terms of a contract in plain words.
-pub(super) fn terms(look: &Look, names: &Names, terms: &Terms, is_hosted: bool) -> Markup {
+pub(super) fn terms(look: &Look, names: &Names, terms: &Terms, is_hosted: bool) -> Html {
     let all =
         [scope(look, terms, is_hosted), protection(look, terms), procedure(look, names, terms)]
             .concat();
@@ -253,7 +250,7 @@ pub(super) fn terms(look: &Look, names: &Names, terms: &Terms, is_hosted: bool) 
 }
 
 /// A term's name in English and Chinese, and its value.
-type Term = (&'static str, Markup);
+type Term = (&'static str, Html);
 
 fn scope(look: &Look, terms: &Terms, is_hosted: bool) -> Vec<Term> {
     let delivered = match terms.release {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     DatasetId, ObjectRef,
     answer_rules::AnswerPlan,
@@ -33,7 +33,7 @@ pub(super) async fn links(
     visit: &Visit,
     names: &Names,
     ids: &BTreeSet<DatasetId>,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     /// The number of datasets whose names are looked up.
     const MOST: usize = 50;
     let mut found = Vec::new();
@@ -148,7 +148,7 @@ async fn undescribed(visit: &Visit) -> Result<Vec<CatalogueEntry>, Fault> {
     Ok(visit.all("datasets", is_wanted).await?.into_iter().filter_map(entry).collect())
 }
 
-fn sign_in_note(look: &Look) -> Markup {
+fn sign_in_note(look: &Look) -> Html {
     html! {
         p .notice { (look.say(
             "Sign in as a member to see descriptions and variables.",
@@ -157,7 +157,7 @@ fn sign_in_note(look: &Look) -> Markup {
     }
 }
 
-fn search_form(visit: &Visit, names: &Names) -> Markup {
+fn search_form(visit: &Visit, names: &Names) -> Html {
     html! {
         form .filters {
             label {
@@ -190,7 +190,7 @@ fn result(
     names: &Names,
     entry: &CatalogueEntry,
     contracts: &[&Record<Contract>],
-) -> Markup {
+) -> Html {
     let (described, comma) = (entry.description.as_ref(), look.say(", ", "、"));
     let purposes = contracts.iter().flat_map(|contract| contract.value.terms.purposes.iter());
     let purposes = BTreeSet::from_iter(purposes.map(|it| words::purpose(look, it.name())));
@@ -230,7 +230,7 @@ fn result(
 }
 
 /// The codes, terms and tests that a search has found, each once.
-fn matching_values(look: &Look, description: &Description) -> Markup {
+fn matching_values(look: &Look, description: &Description) -> Html {
     let profiles = description.variables.iter().flat_map(|variable| &variable.profile);
     let mut seen = BTreeSet::new();
     let values = profiles.flat_map(|profile| &profile.values);
@@ -301,7 +301,7 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let patients = described.and_then(|found| patients(look, found)).unwrap_or("–".to_owned());
     let variables = described.map_or(&[][..], |found| &found.variables);
     let variables = variables::section(&visit, variables, &contracts).await?;
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(title).script("research.js").body(html! {
         p .kicker { (names.link(value.organisation)) " · " bdi { (value.label) } }
         h1 { bdi { (title) } }
@@ -348,7 +348,7 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
 }
 
 /// The unmapped shares of a dataset in the common model.
-fn unmapped(look: &Look, shares: &[UnmappedShare]) -> Markup {
+fn unmapped(look: &Look, shares: &[UnmappedShare]) -> Html {
     html! {
         @if !shares.is_empty() {
             h2 { (look.say("Common model", "通用数据模型")) }
@@ -363,7 +363,7 @@ fn unmapped(look: &Look, shares: &[UnmappedShare]) -> Markup {
 }
 
 /// Classes are part of the fingerprint, which only the node that holds the data can compute.
-fn class_correction(look: &Look, label: &str) -> Markup {
+fn class_correction(look: &Look, label: &str) -> Html {
     html! {
         details {
             summary { (look.say("Correct the data classes", "更正数据类别")) }
@@ -399,7 +399,7 @@ fn class_correction(look: &Look, label: &str) -> Markup {
 }
 
 /// Open contracts, each with the link to its form.
-pub(super) fn offers(look: &Look, names: &Names, contracts: &[Record<Contract>]) -> Markup {
+pub(super) fn offers(look: &Look, names: &Names, contracts: &[Record<Contract>]) -> Html {
     html! {
         @if contracts.is_empty() {
             p .empty { (look.say("No contract is open for applications.", "暂无开放申请的合同。")) }

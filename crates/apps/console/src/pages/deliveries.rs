@@ -1,7 +1,7 @@
 //! Approved releases that this node could not produce, with the cause and the remedy.
 
 use axum::{Router, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{DatasetDelivery, DeliveryStatus, List, Record, RequestRecord, Source};
 use serde::de::IgnoredAny;
 
@@ -61,7 +61,7 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-fn row(look: &Look, request: &RequestRecord, delivery: &DatasetDelivery) -> Vec<Markup> {
+fn row(look: &Look, request: &RequestRecord, delivery: &DatasetDelivery) -> Vec<Html> {
     let [code, en, zh] = [&delivery.reason, &delivery.detail, &delivery.detail_zh]
         .map(|text| text.as_deref().unwrap_or_default());
     let is_final = delivery.status == DeliveryStatus::Failed;

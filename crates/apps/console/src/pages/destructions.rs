@@ -1,7 +1,7 @@
 //! Orders to destroy a release: who has confirmed, and the recipient's own confirmation.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     ObjectKind, ObjectRef, OrganisationId,
     action::DestructionAttest,
@@ -120,7 +120,7 @@ async fn next_step(
     object: ObjectRef,
     order: &Destruction,
     recipient: OrganisationId,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let member = visit.get::<Record<Organisation>>(format!("members/{recipient}")).await?;
     if member.value.status == Status::Removed {
         return Ok(html! {

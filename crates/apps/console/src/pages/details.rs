@@ -1,7 +1,7 @@
 //! The document behind a report or a freeze. It stays with its author, and the ledger has its
 //! digest.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{Digest, Text};
 
 use crate::{
@@ -12,7 +12,7 @@ use crate::{
 
 /// The field for the document. The script `digest.js` computes the digest in the browser, and
 /// sends nothing else.
-pub(super) fn field(look: &Look) -> Markup {
+pub(super) fn field(look: &Look) -> Html {
     html! {
         input type="hidden" name="details";
         label .field {

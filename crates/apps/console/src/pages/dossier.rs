@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Digest,
     state::{job::JobQuestion, parameters::Parameters, request::Request},
@@ -26,7 +26,7 @@ pub(super) async fn is_count(visit: &Visit, id: &str, request: &Request) -> bool
 }
 
 /// The statistical query of a request, if it has one.
-pub(super) async fn question(visit: &Visit, id: &str) -> Result<Markup, Fault> {
+pub(super) async fn question(visit: &Visit, id: &str) -> Result<Html, Fault> {
     let found = visit.allowed::<Record<JobQuestion>>(format!("jobs/{}/question", part(id))).await?;
     Ok(html! {
         @if let Some(question) = found {
@@ -37,7 +37,7 @@ pub(super) async fn question(visit: &Visit, id: &str) -> Result<Markup, Fault> {
 }
 
 /// The ethics approval that a request names. `dossier.js` compares files with its digest.
-pub(super) fn ethics(look: &Look, digest: Option<Digest>) -> Markup {
+pub(super) fn ethics(look: &Look, digest: Option<Digest>) -> Html {
     let Some(digest) = digest else { return html! { (look.say("None", "无")) } };
     html! {
         div data-ethics=(digest) data-found=(look.say("Matches ", "与此文件一致："))
@@ -52,7 +52,7 @@ pub(super) fn ethics(look: &Look, digest: Option<Digest>) -> Markup {
     }
 }
 
-pub(super) async fn section(visit: &Visit, names: &Names, id: &str) -> Markup {
+pub(super) async fn section(visit: &Visit, names: &Names, id: &str) -> Html {
     let look = &**visit;
     let unavailable = html! { p .notice { (look.say(
         "Some documents are unavailable. Try again before you vote.",
@@ -98,7 +98,7 @@ pub(super) async fn section(visit: &Visit, names: &Names, id: &str) -> Markup {
     }
 }
 
-fn application(look: &Look, id: &str, application: &Application) -> Markup {
+fn application(look: &Look, id: &str, application: &Application) -> Html {
     let text = |text: &str| html! { bdi .authored { (text) } };
     let files = html! {
         @if application.documents.is_empty() { (look.say("none", "无")) }

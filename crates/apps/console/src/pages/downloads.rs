@@ -2,7 +2,7 @@
 //! A view-only release is shown instead.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     ReleaseId,
     action::AccessRequest,
@@ -33,7 +33,7 @@ fn label(look: &Look, is_view_only: bool) -> &'static str {
     }
 }
 
-pub(super) fn button(look: &Look, release: &str, request: Option<&Request>) -> Markup {
+pub(super) fn button(look: &Look, release: &str, request: Option<&Request>) -> Html {
     html! {
         a .button href={ "/releases/" (part(release)) "/download" } {
             (label(look, request.is_some_and(|request| request.ask.subject != Subject::Cohort)))

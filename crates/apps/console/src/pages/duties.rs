@@ -1,6 +1,6 @@
 //! The visitor's open duties, which stand first on the home page.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::state::proposal::Proposal;
 use medveil_protocol::{Duty, DutyKind, List, Record, internal::now_ms};
 
@@ -26,7 +26,7 @@ pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
     Ok(todos)
 }
 
-async fn title(visit: &Visit, duty: &Duty) -> Result<Markup, Fault> {
+async fn title(visit: &Visit, duty: &Duty) -> Result<Html, Fault> {
     if let Some(number) = duty.object.as_number() {
         let proposal = visit.get::<Record<Proposal>>(format!("proposals/{number}")).await?;
         return Ok(changes::title(visit, &proposal.value.measure));
@@ -37,7 +37,7 @@ async fn title(visit: &Visit, duty: &Duty) -> Result<Markup, Fault> {
     })
 }
 
-fn detail(look: &Look, duty: &Duty) -> Markup {
+fn detail(look: &Look, duty: &Duty) -> Html {
     html! {
         @match &duty.warning {
             Some(warning) => (look.say(&warning.detail, &warning.detail_zh)),
@@ -54,7 +54,7 @@ fn detail(look: &Look, duty: &Duty) -> Markup {
     }
 }
 
-fn state(look: &Look, duty: &Duty) -> Markup {
+fn state(look: &Look, duty: &Duty) -> Html {
     let is_overdue = duty.due_ms.is_some_and(|due_ms| due_ms < now_ms());
     let (tone, text) = match duty.kind {
         DutyKind::Proposal => (Tone::Waiting, look.say("to vote", "待表决")),

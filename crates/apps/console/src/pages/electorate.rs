@@ -1,6 +1,6 @@
 //! The members that vote on the consortium's measures, and how many votes a measure needs.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     OrganisationId, Text,
     measure::Class,
@@ -57,7 +57,7 @@ impl Electorate {
     }
 
     /// Tells a proposer what their signature does.
-    pub(super) fn explain(&self, look: &Look, class: Class) -> Markup {
+    pub(super) fn explain(&self, look: &Look, class: Class) -> Html {
         let voters = self.voters.len();
         html! { p {
             (look.say(

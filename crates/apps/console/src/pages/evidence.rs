@@ -8,7 +8,7 @@ use axum::{
     routing::get,
 };
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{Empty, WithProof};
 
 use crate::{
@@ -25,7 +25,7 @@ pub(super) fn routes() -> Router<Console> {
 const API: &str = "/api/v1/";
 
 /// A folded link to an API resource's evidence, with instructions for verifying it.
-pub(super) fn panel(look: &Look, resource: &str) -> Markup {
+pub(super) fn panel(look: &Look, resource: &str) -> Html {
     let resource = resource.trim_start_matches(API);
     let content = html! {
         div .proof {

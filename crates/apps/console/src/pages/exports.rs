@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Digest, OrganisationId,
     action::ExportReview,
@@ -29,7 +29,7 @@ fn route(look: &Look, route: Route) -> String {
 }
 
 /// The rule's requirements, and the members to which they apply.
-fn rule(look: &Look, names: &Names, rule: &Regime) -> Markup {
+fn rule(look: &Look, names: &Names, rule: &Regime) -> Html {
     let from = |persons: u64| html! { (parts::number(persons)) };
     let members = |members: &BTreeSet<OrganisationId>| {
         if members.is_empty() {
@@ -42,7 +42,7 @@ fn rule(look: &Look, names: &Names, rule: &Regime) -> Markup {
         @if rule.important.is_empty() { "–" }
         @for id in rule.important.iter() { (parts::link("dataset", id)) " " }
     };
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     parts::facts([
         fact(
             "Security assessment threshold (sensitive data)",
@@ -150,7 +150,7 @@ async fn review(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
         version: found.version,
         confirm: value.review != Review::Confirmed,
     };
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     let digest = |digest: Digest| html! { code { (digest) } };
     let asked = Asked {
         title: match action.confirm {

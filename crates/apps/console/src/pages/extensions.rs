@@ -1,7 +1,7 @@
 //! Extending a contract: the publisher chooses a later end, and the other owners agree.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     ContractId,
     action::ContractExtend,
@@ -35,7 +35,7 @@ pub(super) async fn section(
     names: &Names,
     (id, contract): (ContractId, &Contract),
     actor: Option<&Actor>,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let owner = actor.filter(|actor| actor.is_among(&contract.owners));
     let Some(owner) = owner.filter(|_| contract.standing != Standing::Closed) else {
         return Ok(html! {});

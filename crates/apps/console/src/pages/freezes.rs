@@ -3,7 +3,7 @@
 //! No member can do it alone. A page here proposes it, and the members vote.
 
 use axum::{Router, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Digest, Measure, ObjectKind, ObjectRef, Text,
     action::GovernancePropose,
@@ -38,7 +38,7 @@ pub(super) fn routes() -> Router<Console> {
 const REPORTABLE: [ObjectKind; 3] = [ObjectKind::Release, ObjectKind::Access, ObjectKind::Account];
 
 /// An object's freeze or destruction notice, and the oversight links that the visitor may use.
-pub(super) async fn actions(visit: &Visit, object: ObjectRef) -> Result<Markup, Fault> {
+pub(super) async fn actions(visit: &Visit, object: ObjectRef) -> Result<Html, Fault> {
     if !menu::is_staff(visit) {
         return Ok(html! {});
     }

@@ -2,7 +2,7 @@
 
 use axum::{Router, response::Response, routing::get};
 use futures::future::{BoxFuture, join_all};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::OrganisationId;
 use medveil_words::Text;
 
@@ -70,7 +70,7 @@ async fn dashboard(visit: &Visit, organisation: OrganisationId) -> Response {
         futures::join!(Box::pin(super::duties::todos(visit)), join_all(requests), overview);
     let duties = section(visit, visit.say("Your duties", "我的待办"), duties, todo::unfolded);
     let results = headings.into_iter().zip(results);
-    let sections: Vec<Markup> = results
+    let sections: Vec<Html> = results
         .filter_map(|(heading, todos)| section(visit, heading, todos, todo::section))
         .collect();
     let (role, title) = (menu::main_role(visit), visit.say("Your work", "我的工作台"));
@@ -101,8 +101,8 @@ fn section(
     look: &Look,
     heading: &str,
     todos: Result<Vec<Todo>, Fault>,
-    render: fn(&Look, &str, &[Todo]) -> Markup,
-) -> Option<Markup> {
+    render: fn(&Look, &str, &[Todo]) -> Html,
+) -> Option<Html> {
     match todos {
         Ok(todos) => (!todos.is_empty()).then(|| render(look, heading, &todos)),
         Err(fault) if matches!(fault.problem.status, 403 | 404) => None,
@@ -160,7 +160,7 @@ struct Task {
 }
 
 impl Task {
-    fn label(&self, look: &Look) -> Markup {
+    fn label(&self, look: &Look) -> Html {
         html! {
             strong { (look.text(&self.name)) }
             span { (look.text(&self.about)) }

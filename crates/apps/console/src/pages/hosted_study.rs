@@ -9,7 +9,7 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::get,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_enclave::{
     EnclaveError, Files, Run, RunView, Script, Status,
     remote::{self, Home, Question},
@@ -125,7 +125,7 @@ async fn name_people(visit: &Visit, run: &mut Run) {
     }
 }
 
-fn page(visit: &Visit, title: &str, content: &Markup) -> Response {
+fn page(visit: &Visit, title: &str, content: &Html) -> Response {
     visit.page(title).body(html! { div .hosted { (content) } })
 }
 

@@ -2,7 +2,7 @@
 
 use std::{fmt::Display, sync::LazyLock};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::plan::Plan;
 use medveil_enclave::plan;
 use medveil_ledger::state::{hosting::Hosting, request::Request};
@@ -44,7 +44,7 @@ pub(super) fn plan_name(look: &Look, digest: Digest) -> Option<&'static str> {
 }
 
 /// What hosting means, for those who sign, apply or vote.
-pub(super) fn terms(look: &Look, hosting: &Hosting) -> Markup {
+pub(super) fn terms(look: &Look, hosting: &Hosting) -> Html {
     let reviewers = html! {
         @for account in &hosting.reviewers { div { (parts::name("account", account)) } }
     };
@@ -67,7 +67,7 @@ pub(super) fn terms(look: &Look, hosting: &Hosting) -> Markup {
 }
 
 /// Where a project's records are, and how often they were used. `None` unless it is hosted.
-pub(super) async fn uses(visit: &Visit, project: &str) -> Result<Option<Markup>, Fault> {
+pub(super) async fn uses(visit: &Visit, project: &str) -> Result<Option<Html>, Fault> {
     let found = visit.allowed::<HostedProject>(format!("requests/{project}/hosting")).await?;
     Ok(found.map(|HostedProject { hosting, runs, released_runs, .. }| {
         let en = format!("Analyses run: {runs}. With results released: {released_runs}.");
@@ -85,7 +85,7 @@ pub(super) async fn uses(visit: &Visit, project: &str) -> Result<Option<Markup>,
 }
 
 /// The uses of a hosted project, with the way to its scripts.
-pub(super) async fn section(visit: &Visit, project: &str) -> Result<Markup, Fault> {
+pub(super) async fn section(visit: &Visit, project: &str) -> Result<Html, Fault> {
     let Some(uses) = uses(visit, project).await? else { return Ok(html! {}) };
     Ok(html! {
         (uses)

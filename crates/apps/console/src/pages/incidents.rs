@@ -1,7 +1,7 @@
 //! Incidents: what went wrong with data or keys, and who is liable.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     ObjectKind, ObjectRef, Text,
     action::IncidentReport,
@@ -156,7 +156,7 @@ fn name(look: &Look, cause: IncidentCause) -> String {
 }
 
 /// The link to a report about an object.
-pub(super) fn way(look: &Look, object: &str) -> Markup {
+pub(super) fn way(look: &Look, object: &str) -> Html {
     html! {
         a href={ "/incidents/report?object=" (part(object)) } {
             (look.say("Report a violation", "报告违规"))
@@ -165,7 +165,7 @@ pub(super) fn way(look: &Look, object: &str) -> Markup {
 }
 
 /// Incidents as a table.
-pub(super) fn table(look: &Look, names: &Names, incidents: &List<Record<Incident>>) -> Markup {
+pub(super) fn table(look: &Look, names: &Names, incidents: &List<Record<Incident>>) -> Html {
     let columns = [
         (look.say("Opened", "立案时间"), false),
         (look.say("Cause", "原因"), false),

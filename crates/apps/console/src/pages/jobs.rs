@@ -7,7 +7,7 @@ use axum::{
     response::Response,
     routing::get,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_genomics::AssociationQuestion;
 use medveil_jobs::{Query, Rules};
 use medveil_ledger::{
@@ -35,7 +35,7 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// A query in a sentence, with its full definition folded away.
-pub(crate) fn in_words(look: &Look, question: &str) -> Markup {
+pub(crate) fn in_words(look: &Look, question: &str) -> Html {
     let words = if AssociationQuestion::is_meant(question) {
         AssociationQuestion::parse(question).ok().map(|question| question.in_words())
     } else {
@@ -52,7 +52,7 @@ pub(crate) fn in_words(look: &Look, question: &str) -> Markup {
     }
 }
 
-pub(super) fn state(look: &Look, job: &Job, request: &RequestStatus) -> Markup {
+pub(super) fn state(look: &Look, job: &Job, request: &RequestStatus) -> Html {
     let (tone, text) = match (&job.end, request) {
         (Some(JobEnd::Answered(_)), _) => (Tone::Good, look.say("answered", "已出结果")),
         (_, RequestStatus::Refused { .. } | RequestStatus::Cancelled { .. })
@@ -173,7 +173,7 @@ async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
 }
 
 /// The report for the applicant, or why it cannot be shown.
-async fn answer(visit: &Visit, id: &str) -> Markup {
+async fn answer(visit: &Visit, id: &str) -> Html {
     let opened = visit.get::<IgnoredAny>(format!("jobs/{id}/result")).await;
     let language = visit.say("en", "zh");
     let address = |format| format!("/api/v1/jobs/{id}/result?format={format}&lang={language}");
@@ -204,7 +204,7 @@ async fn answer(visit: &Visit, id: &str) -> Markup {
     }
 }
 
-async fn rules(visit: &Visit, found: &Record<Job>, request: &Request) -> Result<Markup, Fault> {
+async fn rules(visit: &Visit, found: &Record<Job>, request: &Request) -> Result<Html, Fault> {
     let (look, job) = (&**visit, &found.value);
     let first = visit.get::<Record<Job>>(format!("jobs/{}?version=1", found.id)).await?;
     let path = format!("contracts/{}?at={}", request.ask.contract, first.height);
@@ -219,7 +219,7 @@ async fn rules(visit: &Visit, found: &Record<Job>, request: &Request) -> Result<
     let fewest = by_preset.max(u64::from(job.fewest));
     let raised = job.circumstances.iter().map(|it| words::circumstance(look, it.name()));
     let raised = Vec::from_iter(raised).join(look.say(", ", "、"));
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     Ok(parts::facts([
         fact("Application", "申请", parts::link("request", &found.id)),
         fact("Disclosure control", "披露控制", html! { (method) " (" code { (preset) } ")" }),
@@ -236,7 +236,7 @@ async fn rules(visit: &Visit, found: &Record<Job>, request: &Request) -> Result<
     ]))
 }
 
-fn hospitals(look: &Look, names: &Names, job: &Job) -> Markup {
+fn hospitals(look: &Look, names: &Names, job: &Job) -> Html {
     let staying = job.hospitals.keys().map(|hospital| {
         let state = if job.joined.contains_key(hospital) {
             parts::mark(Tone::Good, look.say("joined", "已参与"))

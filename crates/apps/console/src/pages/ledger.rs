@@ -1,7 +1,7 @@
 //! The ledger itself: blocks, transactions and their outcome.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{Block, BlockSummary, List, Outcome, Transaction};
 use serde_json::Value;
 
@@ -178,7 +178,7 @@ async fn transactions(visit: Visit) -> Result<Response, Fault> {
 }
 
 /// A label for the outcome of a transaction.
-fn outcome(look: &Look, outcome: Option<&Outcome>) -> Markup {
+fn outcome(look: &Look, outcome: Option<&Outcome>) -> Html {
     match outcome.map(Outcome::refused) {
         Some(None) => parts::mark(Tone::Good, look.say("Applied", "已执行")),
         Some(Some(refused)) => html! {
@@ -241,7 +241,7 @@ async fn transaction(visit: Visit, Path(id): Path<String>) -> Result<Response, F
 }
 
 /// Any value of the API, for people who want to see all of it.
-fn value_of(value: &Value) -> Markup {
+fn value_of(value: &Value) -> Html {
     html! {
         @match value {
             Value::Null => "–",

@@ -1,7 +1,7 @@
 //! Organisations and their accounts.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     ObjectRef,
     role::Capacity,
@@ -74,7 +74,7 @@ async fn members(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-pub(super) fn admission_link(look: &Look) -> Markup {
+pub(super) fn admission_link(look: &Look) -> Html {
     html! {
         @if look.viewer.has("operator") {
             p { a .button href="/admission" { (look.say("Admit a member", "接纳新成员")) } }
@@ -83,7 +83,7 @@ pub(super) fn admission_link(look: &Look) -> Markup {
 }
 
 /// Whether an organisation may act.
-fn standing(look: &Look, value: &Organisation) -> Markup {
+fn standing(look: &Look, value: &Organisation) -> Html {
     match (value.status, value.frozen.is_none()) {
         (Status::Active, true) => parts::mark(Tone::Good, look.say("active", "正常")),
         (Status::Active, false) => parts::mark(Tone::Waiting, look.say("frozen", "已冻结")),

@@ -1,7 +1,7 @@
 //! The key of a new or recovered account. `public_files.js` reads its public half from a file, or
 //! generates a pair in the browser. No secret reaches the node.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{PublicKey, Text};
 
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The field, for a form with `data-new-key`.
-pub(super) fn field(look: &Look) -> Markup {
+pub(super) fn field(look: &Look) -> Html {
     html! {
         input type="hidden" name="key";
         label .field {
@@ -38,7 +38,7 @@ pub(super) fn file_name(key: &PublicKey) -> String {
     format!("medveil-{:.8}.key", hex::encode(key.bytes()))
 }
 
-pub(super) fn reminder(look: &Look, key: &PublicKey) -> Markup {
+pub(super) fn reminder(look: &Look, key: &PublicKey) -> Html {
     html! {
         p .notice {
             (look.say("If you generated the key, check that ", "如果密钥由浏览器生成，请先确认 "))

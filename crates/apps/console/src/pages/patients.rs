@@ -7,7 +7,7 @@ use axum::{
     routing::{get, post},
 };
 use chrono::Utc;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     AccountId, PublicKey, Text,
     action::PatientReenrol,
@@ -72,7 +72,7 @@ async fn patient(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
 }
 
 /// The step that is next on the way to another key.
-fn recovery(look: &Look, id: &str, asked: Option<&Recovery>, offered: &str) -> Markup {
+fn recovery(look: &Look, id: &str, asked: Option<&Recovery>, offered: &str) -> Html {
     let action = format!("/patients/{id}/key");
     let now_ms = u64::try_from(Utc::now().timestamp_millis()).unwrap_or_default();
     html! {

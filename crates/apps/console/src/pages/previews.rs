@@ -1,7 +1,7 @@
 //! What the releases under a contract would be: for its owners before they sign, and for its
 //! committee before it votes.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::Knowledge;
 use medveil_ledger::{
     ContractId,
@@ -27,7 +27,7 @@ pub(super) async fn before_signing(
     names: &Names,
     contract: ContractId,
     terms: &Terms,
-) -> Markup {
+) -> Html {
     let draft = build!(DraftContract { contract, terms: terms.clone() });
     let previews = visit.post::<Previews>("previews", draft).await;
     let recipient = match super::hosting::find(visit, contract).await {
@@ -48,7 +48,7 @@ pub(super) async fn before_voting(
     id: &str,
     request: &Request,
     terms: &Terms,
-) -> Markup {
+) -> Html {
     if request.status != RequestStatus::Pending {
         return html! {};
     }
@@ -65,7 +65,7 @@ fn section(
     terms: &Terms,
     handover: &Handover,
     is_exact: bool,
-) -> Markup {
+) -> Html {
     let Previews { datasets, pending, unavailable, .. } = previews;
     if datasets.is_empty() && !pending && unavailable.is_empty() {
         return html! {};
@@ -143,7 +143,7 @@ fn figures(
     stated: Option<&Statement>,
     terms: &Terms,
     is_exact: bool,
-) -> Markup {
+) -> Html {
     let qualifier = |en, zh| if is_exact { "" } else { look.say(en, zh) };
     let size = match (preview.patients, preview.below) {
         (Some(count), _) => format!("{}{}", qualifier("about ", "约 "), parts::number(count)),

@@ -1,6 +1,6 @@
 //! The state of an application, and the applicant's next step.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     ReleaseId,
     state::{
@@ -46,7 +46,7 @@ pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
     Ok(todos)
 }
 
-fn state(look: &Look, request: &RequestRecord) -> Markup {
+fn state(look: &Look, request: &RequestRecord) -> Html {
     let delivery = request.delivery().map(|delivery| delivery.status);
     let (tone, text) = match (&request.value.status, delivery) {
         (_, Some(DeliveryStatus::Failed)) => (Tone::Bad, look.say("release failed", "交付失败")),
@@ -58,7 +58,7 @@ fn state(look: &Look, request: &RequestRecord) -> Markup {
     parts::mark(tone, text)
 }
 
-pub(super) fn decision(look: &Look, status: &RequestStatus) -> Markup {
+pub(super) fn decision(look: &Look, status: &RequestStatus) -> Html {
     let (tone, text) = match status {
         RequestStatus::Pending => (Tone::Waiting, look.say("awaiting approval", "待审批")),
         RequestStatus::Granted(_) => (Tone::Waiting, look.say("in preparation", "准备中")),
@@ -75,10 +75,10 @@ pub(super) async fn panel(
     names: &Names,
     request: &RequestRecord,
     events: &[Event],
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let (look, id, value) = (&**visit, &request.id, &request.value);
     let counts = application::counts(visit, id).await?;
-    if !counts.0.is_empty() {
+    if !parts::is_empty(&counts) {
         return Ok(counts);
     }
     if matches!(value.status, RequestStatus::Cancelled { .. }) {
@@ -106,8 +106,8 @@ pub(super) async fn panel(
             (stages(look, stage))
             @if stage > 1 { (releases(look, id, value, is_applicant && !is_hosted)) }
             (remedies)
-            @if !remedies.0.is_empty() { (apply_again(look, request)) }
-            @if is_waiting && remedies.0.is_empty() {
+            @if !parts::is_empty(&remedies) { (apply_again(look, request)) }
+            @if is_waiting && parts::is_empty(&remedies) {
                 p { (look.say(
                     "Nothing more is needed from you. This page updates by itself.",
                     "您暂时无需操作，本页会自动更新进度。"
@@ -123,13 +123,13 @@ pub(super) async fn panel(
 }
 
 /// Opens the form with this application's content.
-fn apply_again(look: &Look, request: &RequestRecord) -> Markup {
+fn apply_again(look: &Look, request: &RequestRecord) -> Html {
     let href = format!("/contracts/{}/apply?copy={}", request.value.ask.contract, request.id);
     html! { p { a .button href=(href) { (look.say("Apply again", "重新申请")) } } }
 }
 
 /// What the applicant can do about each release that has failed.
-fn remedies(look: &Look, request: &RequestRecord) -> Markup {
+fn remedies(look: &Look, request: &RequestRecord) -> Html {
     let all = request.delivery().into_iter().flat_map(|delivery| &delivery.datasets);
     let ask_owner = look.say(
         "Contact the hospital's data steward before you apply again.",
@@ -147,7 +147,7 @@ fn remedies(look: &Look, request: &RequestRecord) -> Markup {
 }
 
 /// The four stages of an application; `current` counts from 0.
-pub(super) fn stages(look: &Look, current: usize) -> Markup {
+pub(super) fn stages(look: &Look, current: usize) -> Html {
     let names = [
         look.say("Submitted", "提交"),
         look.say("Approval", "审批"),
@@ -165,7 +165,7 @@ pub(super) fn stages(look: &Look, current: usize) -> Markup {
     }
 }
 
-fn releases(look: &Look, id: &str, request: &Request, is_applicant: bool) -> Markup {
+fn releases(look: &Look, id: &str, request: &Request, is_applicant: bool) -> Html {
     html! {
         @for dataset in request.ask.datasets.iter() {
             p .delivery {

@@ -1,7 +1,7 @@
 //! Projects: their teams and renewals, what a delivery has changed, and deletions to confirm.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Action,
     action::{DeliveryAttest, ProjectOrder, ProjectRenew},
@@ -62,7 +62,7 @@ pub(super) async fn section(
     id: &str,
     request: &Request,
     terms: &Terms,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let is_granted = matches!(request.status, RequestStatus::Granted(_));
     let project = find(visit, id, request).await?.filter(|_| is_granted);
     let Some(project) = project.filter(|_| !request.released.is_empty()) else {
@@ -109,7 +109,7 @@ pub(super) async fn changes(
     release: &str,
     is_user: bool,
     knows: medveil_words::Text,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let found =
         visit.allowed::<Record<Deliveries>>(format!("releases/{release}/deliveries")).await?;
     let Some(Deliveries { number, patients, risk_ppm, deletions, .. }) = found.map(|one| one.value)

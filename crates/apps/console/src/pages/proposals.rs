@@ -6,7 +6,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Measure, OrganisationId,
     action::GovernanceVote,
@@ -41,7 +41,7 @@ pub(super) async fn open(visit: &Visit) -> Result<Vec<Record<Proposal>>, Fault> 
 }
 
 /// A label for the status of a proposal.
-fn outcome(look: &Look, status: &str) -> Markup {
+fn outcome(look: &Look, status: &str) -> Html {
     match status {
         "enacted" => parts::mark(Tone::Good, look.say("enacted", "已生效")),
         "rejected" => parts::mark(Tone::Bad, look.say("rejected", "已否决")),
@@ -182,7 +182,7 @@ async fn proposal(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     }))
 }
 
-fn opinion(look: &Look, vote: &Ballot) -> Markup {
+fn opinion(look: &Look, vote: &Ballot) -> Html {
     if vote.approve {
         parts::mark(Tone::Good, look.say("for", "赞成"))
     } else {
@@ -214,7 +214,7 @@ fn missing(
     electorate: &Electorate,
     measure: &Measure,
     value: &Proposal,
-) -> Markup {
+) -> Html {
     // Only those count that have a vote now.
     let cast = |voter: &String| value.votes.iter().find(|vote| vote.organisation.as_str() == voter);
     let count = |approve: bool| {
@@ -249,7 +249,7 @@ fn missing(
 }
 
 /// The way to vote, or how the visitor's organisation has voted.
-fn ballot(look: &Look, names: &Names, actor: Option<&Actor>, id: &str, value: &Proposal) -> Markup {
+fn ballot(look: &Look, names: &Names, actor: Option<&Actor>, id: &str, value: &Proposal) -> Html {
     let own = actor.and_then(|actor| value.ballot(actor.organisation));
     html! {
         @if let (Some(actor), Some(vote)) = (actor, own) {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::{join_all, try_join_all};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::state::{release::Release, request::Request};
 use medveil_protocol::{Event, List, Record};
 use serde::de::IgnoredAny;
@@ -173,7 +173,7 @@ pub(super) async fn picture(
     names: &Names,
     dataset: &str,
     label: &str,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let Found { mut things, more } = find(visit, names, dataset, label).await?;
     // Contracts and applications are known by their titles.
     let titled = things.iter_mut().filter(|thing| matches!(thing.column, 1 | 2));
@@ -243,7 +243,7 @@ pub(super) async fn picture(
 }
 
 /// A box with two lines of text.
-fn boxed(thing: &Thing, x: usize, y: usize) -> Markup {
+fn boxed(thing: &Thing, x: usize, y: usize) -> Html {
     let class = match thing.tone {
         Tone::Good => "thing good",
         Tone::Bad => "thing bad",

@@ -2,7 +2,7 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use futures::{StreamExt as _, stream};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::Knowledge;
 use medveil_ledger::{
     ObjectRef,
@@ -77,7 +77,7 @@ impl Context {
         !self.has_failed && !self.has_ended && self.destruction.is_none()
     }
 
-    fn state(&self, look: &Look) -> Markup {
+    fn state(&self, look: &Look) -> Html {
         let (tone, text) = match self.destruction {
             _ if self.has_failed => (Tone::Bad, look.say("failed an audit", "未通过审计")),
             Some(_) => (Tone::Waiting, look.say("destruction ordered", "已责令销毁")),
@@ -87,7 +87,7 @@ impl Context {
         parts::mark(tone, text)
     }
 
-    fn recipient(&self, look: &Look, names: &Names) -> Markup {
+    fn recipient(&self, look: &Look, names: &Names) -> Html {
         html! {
             (names.link(self.host.or(self.request.as_ref().map(|request| request.organisation))))
             @if let Some(request) = &self.request { div .note { (purposes(look, request)) } }
@@ -178,7 +178,7 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         .map(|request| Handover::for_request(look, &names, request, context.host));
     let attested = super::destructions::attestations(&visit, object).await?;
     let changes = projects::changes(&visit, id, is_applicant, knows).await?;
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     let title = look.say("Release", "发布包");
     Ok(visit.page(title).script("research.js").body(html! {
         p .kicker { (title) }
@@ -240,7 +240,7 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     }))
 }
 
-async fn citation(visit: &Visit, names: &Names, found: &Record<Release>) -> Result<Markup, Fault> {
+async fn citation(visit: &Visit, names: &Names, found: &Record<Release>) -> Result<Html, Fault> {
     let dataset = titles::of(visit, &format!("dataset/{}", found.value.dataset)).await;
     let citation = Citation {
         authors: vec![names.of(found.value.organisation.as_str())],
@@ -277,7 +277,7 @@ pub(super) fn assuming(look: &Look, knows: Text) -> String {
     .into_language(look.language)
 }
 
-fn figures(look: &Look, figures: &Figures, knows: Text) -> Markup {
+fn figures(look: &Look, figures: &Figures, knows: Text) -> Html {
     let noun = parts::noun(look, figures.records, "record", "records", "条记录");
     let records = html! { (parts::number(figures.records)) " " (noun) };
     let risk = html! { (assuming(look, knows)) };
@@ -292,7 +292,7 @@ async fn access(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
     let object = ObjectRef::access(id.parse().map_err(|_| unreadable(&visit))?);
     let oversight = freezes::actions(&visit, object).await?;
     let (look, value) = (&*visit, &found.value);
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     let title = look.say("Access to a release", "访问记录");
     Ok(visit.page(title).body(html! {
         h1 { (title) }

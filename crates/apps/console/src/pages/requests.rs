@@ -1,7 +1,7 @@
 //! Applications for data, and their decisions.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::loss::Loss;
 use medveil_ledger::{
     ObjectRef,
@@ -45,7 +45,7 @@ fn reason(status: &RequestStatus) -> Option<&str> {
 }
 
 /// How a request was decided, and why its releases wait or have failed.
-fn status(look: &Look, request: &RequestRecord) -> Markup {
+fn status(look: &Look, request: &RequestRecord) -> Html {
     let (status, delivery) = (&request.value.status, request.delivery());
     let progress = delivery.map(|delivery| delivery.status);
     let has_failed = progress == Some(DeliveryStatus::Failed);
@@ -197,7 +197,7 @@ async fn may_add_noise(visit: &Visit, request: &Request, terms: &Terms) -> bool 
     })
 }
 
-fn facts(look: &Look, names: &Names, request: &Request, has_budget: bool) -> Markup {
+fn facts(look: &Look, names: &Names, request: &Request, has_budget: bool) -> Html {
     let ask = &request.ask;
     let flag = |is: bool| {
         html! { @if is { (look.say(

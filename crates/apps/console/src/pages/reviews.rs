@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, mem::take};
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use csv_core::ReadFieldResult;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Text,
     action::RequestVote,
@@ -47,7 +47,7 @@ pub(super) async fn todos(visit: &Visit, actor: &Actor) -> Result<Vec<Todo>, Fau
 }
 
 /// The recipients whose queries selected too few patients.
-pub(super) async fn small_selections(visit: &Visit) -> Result<Markup, Fault> {
+pub(super) async fn small_selections(visit: &Visit) -> Result<Html, Fault> {
     let list = visit.allowed::<List<SmallSelections>>("small-selections").await?;
     let items = list.map(|list| list.items).unwrap_or_default();
     Ok(html! {
@@ -150,7 +150,7 @@ async fn decide(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Resp
     signing::ask(&visit, RequestVote { request, approve }, asked).await
 }
 
-fn table(look: &Look, csv: &str) -> Markup {
+fn table(look: &Look, csv: &str) -> Html {
     let rows = parse_csv(csv);
     let Some((header, rows)) = rows.split_first() else { return html! {} };
     let columns = Vec::from_iter(header.iter().map(|name| (name.as_str(), false)));

@@ -1,7 +1,7 @@
 //! Sandboxes: how much of their bounds is used, who takes part, and the regulator's steps.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     action::SandboxEnrol,
     state::sandbox::{Finding, Supervision},
@@ -25,7 +25,7 @@ pub(super) fn routes() -> Router<Console> {
         .route("/sandboxes/{id}/enrol", get(enrol))
 }
 
-fn state(look: &Look, sandbox: &Supervision) -> Markup {
+fn state(look: &Look, sandbox: &Supervision) -> Html {
     match sandbox.end.as_ref().map(|end| end.finding) {
         None => parts::mark(Tone::Waiting, look.say("in progress", "试点中")),
         Some(Finding::Passed) => parts::mark(Tone::Good, look.say("passed", "已通过")),
@@ -113,7 +113,7 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let taken =
         value.participants.iter().filter(|(_, one)| one.enrolled || one.grants != 0).count();
     let (bounds, who) = (&value.bounds, look.say("Participants", "参与机构"));
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(label.clone()).body(html! {
         p .kicker { (look.say("Sandbox", "监管沙盒")) }
         h1 { bdi { (label) } }

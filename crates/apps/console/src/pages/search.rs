@@ -6,7 +6,7 @@ use axum::{
     routing::get,
 };
 use futures::future::join_all;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::state::{contract::Contract, dataset::Dataset, organisation::Organisation};
 use medveil_protocol::{List, Record};
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -29,7 +29,7 @@ struct Hit {
 }
 
 impl Hit {
-    fn title(&self) -> Markup {
+    fn title(&self) -> Html {
         match self.kind {
             "members" => parts::name("organisation", &self.id),
             "contracts" => parts::name("contract", &self.id),

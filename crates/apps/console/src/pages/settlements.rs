@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     action::SettlementClose,
     fen,
@@ -45,7 +45,7 @@ pub(super) async fn label(visit: &Visit, contract: &str) -> Result<String, Fault
 }
 
 /// The tariff's addition to the terms of a contract, if the visitor may read it.
-pub(super) async fn of_contract(visit: &Visit, contract: &str) -> Result<Markup, Fault> {
+pub(super) async fn of_contract(visit: &Visit, contract: &str) -> Result<Html, Fault> {
     let tariff = visit.allowed::<TariffRecord>(format!("tariffs/{}", part(contract))).await?;
     Ok(html! {
         @if let Some(tariff) = tariff {
@@ -62,7 +62,7 @@ pub(super) async fn of_contract(visit: &Visit, contract: &str) -> Result<Markup,
     })
 }
 
-fn state(look: &Look, settlement: &Settlement) -> Markup {
+fn state(look: &Look, settlement: &Settlement) -> Html {
     match settlement.paid.is_none() {
         true => parts::mark(Tone::Waiting, look.say("to be paid", "待支付")),
         false => parts::mark(Tone::Good, look.say("paid", "已支付")),
@@ -179,7 +179,7 @@ async fn settlement(visit: Visit, Path(id): Path<String>) -> Result<Response, Fa
     });
     let (contract, period) = (value.contract.to_string(), value.period.to_string());
     let title = format!("{label}, {}{period}", look.say("period ", "结算期 "));
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(title.clone()).body(html! {
         p .kicker { (look.say("Settlement", "结算")) }
         h1 { bdi { (title) } }
@@ -225,7 +225,7 @@ async fn tariff(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
         ]
     });
     let (period, balances) = (&book.period, look.say("Balances", "余额"));
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(label.clone()).body(html! {
         p .kicker { (look.say("Tariff", "计费标准")) }
         h1 { bdi { (label) } }

@@ -2,7 +2,7 @@
 //! their organisation's single sign-on instead.
 
 use axum::{Router, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::Visitor;
 
 use crate::{
@@ -56,7 +56,7 @@ async fn sign_in(visit: Visit) -> Result<Response, Fault> {
 }
 
 /// The link to the identity provider, and why the last attempt failed.
-fn single_sign_on(look: &Look, error: Option<&str>, next: &str) -> Markup {
+fn single_sign_on(look: &Look, error: Option<&str>, next: &str) -> Html {
     let error = error.map(|error| match error {
         "unavailable" => look.say(
             "Single sign-on is unavailable. Try again later, or use your key.",
@@ -87,7 +87,7 @@ fn single_sign_on(look: &Look, error: Option<&str>, next: &str) -> Markup {
 }
 
 /// Shows the account that is signed in.
-fn current(look: &Look, session: &Visitor, next: &str) -> Markup {
+fn current(look: &Look, session: &Visitor, next: &str) -> Html {
     let roles = &session.roles;
     html! {
         h1 { (look.say("You are signed in", "您已登录")) }

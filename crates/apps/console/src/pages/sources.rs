@@ -1,7 +1,7 @@
 //! The sources of this node's datasets, and what to do about their errors.
 
 use axum::{Router, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::state::dataset::Dataset;
 use medveil_protocol::{List, Record, Source};
 
@@ -75,7 +75,7 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-fn place(look: &Look, source: &Source) -> Markup {
+fn place(look: &Look, source: &Source) -> Html {
     html! {
         (match source.place.as_str() {
             "bucket" => look.say("bucket", "存储桶"),
@@ -90,7 +90,7 @@ fn place(look: &Look, source: &Source) -> Markup {
     }
 }
 
-fn state(look: &Look, source: &Source) -> Markup {
+fn state(look: &Look, source: &Source) -> Html {
     let Some(fault) = source.fault.as_deref() else {
         return match source.checked_ms.is_none() {
             true => parts::mark(Tone::Waiting, look.say("checking", "检查中")),

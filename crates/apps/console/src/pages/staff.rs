@@ -1,7 +1,7 @@
 //! An organisation's staff accounts: list, add, rename and close.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     AccountId,
     action::{AccountClose, AccountCreate},
@@ -31,7 +31,7 @@ pub(super) fn routes() -> Router<Console> {
 const CAPACITIES: [Capacity; 2] = [Capacity::Staff, Capacity::Administrator];
 
 /// The name of an account's holder, if this node knows it.
-pub(super) fn holder(look: &Look, entry: &StaffAccount) -> Markup {
+pub(super) fn holder(look: &Look, entry: &StaffAccount) -> Html {
     html! {
         @match &entry.person.name {
             Some(name) => bdi { (name) },
@@ -41,7 +41,7 @@ pub(super) fn holder(look: &Look, entry: &StaffAccount) -> Markup {
     }
 }
 
-pub(super) fn state(look: &Look, closed: Option<u64>, frozen: Option<u64>) -> Markup {
+pub(super) fn state(look: &Look, closed: Option<u64>, frozen: Option<u64>) -> Html {
     match (closed, frozen) {
         (Some(_), _) => parts::mark(Tone::Plain, look.say("closed", "已注销")),
         (_, Some(_)) => parts::mark(Tone::Bad, look.say("frozen", "已冻结")),
@@ -49,7 +49,7 @@ pub(super) fn state(look: &Look, closed: Option<u64>, frozen: Option<u64>) -> Ma
     }
 }
 
-pub(super) fn table(look: &Look, mut staff: Vec<StaffAccount>, may_manage: bool) -> Markup {
+pub(super) fn table(look: &Look, mut staff: Vec<StaffAccount>, may_manage: bool) -> Html {
     staff.sort_by_key(|entry| entry.closed.is_some());
     let columns = [
         (look.say("Name", "姓名"), false),
@@ -107,7 +107,7 @@ async fn list_page(visit: &Visit, checked: &Checked<'_>) -> Result<Response, Fau
     }))
 }
 
-fn add_form(look: &Look, checked: &Checked<'_>) -> Markup {
+fn add_form(look: &Look, checked: &Checked<'_>) -> Html {
     let role = Field {
         name: "capacity",
         label: look.say("Role", "身份"),

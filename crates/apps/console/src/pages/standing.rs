@@ -1,7 +1,7 @@
 //! Countersigning, freezing, reopening and closing a contract, for those who may.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Action, ContractId, Outcome, Text,
     action::{ContractCountersign, ContractSetStanding},
@@ -117,7 +117,7 @@ pub(super) async fn section(
     id: ContractId,
     contract: &Contract,
     actor: Option<&Actor>,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let (look, steps) = (&**visit, available(visit, id, contract, actor).await?);
     let at = |path: String| actor.map_or(path.clone(), |actor| actor.at(&path));
     let publisher = actor.filter(|actor| actor.organisation == contract.organisation);
@@ -189,7 +189,7 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
 }
 
 /// The text of a contract's plan. Reading it also gives this node its own copy.
-async fn plan(visit: &Visit, id: &str, contract: &Contract) -> Markup {
+async fn plan(visit: &Visit, id: &str, contract: &Contract) -> Html {
     if AnswerPlan::parse(contract.terms.plan).is_some() {
         return html! {};
     }

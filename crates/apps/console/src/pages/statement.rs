@@ -1,6 +1,6 @@
 //! The verdict on a release and the table of what leaves, as its report has them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::state::request::Request;
 use medveil_protocol::ReleaseStatement;
 use medveil_report::html::decision;
@@ -48,7 +48,7 @@ pub(super) fn decode(message: &ReleaseStatement) -> Option<Statement> {
     serde_json::from_value(serde_json::json!(message)).ok()
 }
 
-pub(super) fn section(look: &Look, statement: &Statement, handover: Option<&Handover>) -> Markup {
+pub(super) fn section(look: &Look, statement: &Statement, handover: Option<&Handover>) -> Html {
     let mut manifest = statement.manifest.clone();
     manifest.recipient = handover.map(|to| to.recipient.clone());
     manifest.purpose = handover.map(|to| to.purpose.clone());
@@ -56,7 +56,7 @@ pub(super) fn section(look: &Look, statement: &Statement, handover: Option<&Hand
 }
 
 /// The figures of the verdict, for a cell of a list.
-pub(super) fn risks(look: &Look, conclusion: &Conclusion) -> Markup {
+pub(super) fn risks(look: &Look, conclusion: &Conclusion) -> Html {
     let grades = [conclusion.grade(conclusion.knows), conclusion.further_grade()];
     html! {
         @if conclusion.is_draft() { strong { (look.say("Draft", "草稿")) } }

@@ -1,7 +1,7 @@
 //! The health office's page: outbreak signals, the combined trend, and silent hospitals.
 
 use axum::{Router, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::surveillance::{
     ReportingHospital, ReportingStatus, SurveillanceView, SyndromeSeries,
 };
@@ -38,7 +38,7 @@ async fn page(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-fn sections(look: &Look, view: &SurveillanceView) -> Markup {
+fn sections(look: &Look, view: &SurveillanceView) -> Html {
     html! {
         @if view.hospitals.iter().any(|row| row.status != ReportingStatus::Reporting) {
             p .notice { (look.say(
@@ -62,7 +62,7 @@ fn sections(look: &Look, view: &SurveillanceView) -> Markup {
     }
 }
 
-fn signals(look: &Look, view: &SurveillanceView) -> Markup {
+fn signals(look: &Look, view: &SurveillanceView) -> Html {
     let title = look.say("Signals of the last seven days", "最近七天的信号");
     let columns = [
         (look.say("Syndrome", "症候群"), false),
@@ -95,7 +95,7 @@ fn signals(look: &Look, view: &SurveillanceView) -> Markup {
     }
 }
 
-fn hospitals(look: &Look, hospitals: &[ReportingHospital]) -> Markup {
+fn hospitals(look: &Look, hospitals: &[ReportingHospital]) -> Html {
     let title = look.say("Hospitals", "上报医院");
     let columns = [
         (look.say("Hospital", "医院"), false),
@@ -124,7 +124,7 @@ fn hospitals(look: &Look, hospitals: &[ReportingHospital]) -> Markup {
     html! { h2 { (title) } (parts::table(look, title, &columns, rows)) }
 }
 
-fn last_week(look: &Look, view: &SurveillanceView) -> Markup {
+fn last_week(look: &Look, view: &SurveillanceView) -> Html {
     let title = look.say("The last seven days by district", "最近七天各地区病例数");
     let first = view.dates.len().saturating_sub(7);
     let mut columns =
@@ -138,7 +138,7 @@ fn last_week(look: &Look, view: &SurveillanceView) -> Markup {
     html! { h2 { (title) } (parts::table(look, title, &columns, rows)) }
 }
 
-fn chart(look: &Look, dates: &[String], series: &SyndromeSeries) -> Markup {
+fn chart(look: &Look, dates: &[String], series: &SyndromeSeries) -> Html {
     const HEIGHT: u64 = 72;
     const STEP: usize = 11;
     let peak = series.cases.iter().copied().max().unwrap_or_default();
@@ -167,10 +167,10 @@ fn chart(look: &Look, dates: &[String], series: &SyndromeSeries) -> Markup {
     }
 }
 
-fn syndrome(look: &Look, name: &str) -> Markup {
+fn syndrome(look: &Look, name: &str) -> Html {
     html! { bdi { (Syndrome::named(name).map_or(name, |known| look.text(&known.title))) } }
 }
 
-fn district(look: &Look, name: Option<&str>) -> Markup {
+fn district(look: &Look, name: Option<&str>) -> Html {
     html! { bdi { (name.unwrap_or_else(|| look.say("All districts", "全部地区"))) } }
 }

@@ -1,7 +1,7 @@
 //! The demo's start page.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::Text;
 use medveil_steward::failure::Failure;
 use medveil_web::page::{Page, Site, emblem};
@@ -70,7 +70,7 @@ pub(super) fn start(
     })
 }
 
-fn letter(look: &Look, url: &str, invitation: &str) -> Markup {
+fn letter(look: &Look, url: &str, invitation: &str) -> Html {
     html! {
         section .panel.invitation {
             @if let Ok(code) = QrCode::new(invitation) {

@@ -1,7 +1,7 @@
 //! The sheet: the export's variables beside what leaves, by table. It shows patient data.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_schema::Table;
 use medveil_web::Look;
 use medveil_words::words;
@@ -117,7 +117,7 @@ fn sentences<'a>(offer: &Offer<'a>, trial: Option<&'a Trial>) -> Vec<Sentence<'a
 }
 
 /// A confirmation accepts these answers too, although they do not change this release.
-fn classifications(look: &Look, rows: &[Sentence<'_>]) -> Markup {
+fn classifications(look: &Look, rows: &[Sentence<'_>]) -> Html {
     let all = rows.iter().map(|row| (&row.entry.id, row.classification(look)));
     let all = Vec::from_iter(all.filter(|(_, text)| !text.is_empty()));
     html! { @if !all.is_empty() { details #classes .more {
@@ -129,7 +129,7 @@ fn classifications(look: &Look, rows: &[Sentence<'_>]) -> Markup {
 }
 
 impl SheetPage<'_> {
-    fn render(&self, look: &Look, trial: Option<&Trial>) -> Markup {
+    fn render(&self, look: &Look, trial: Option<&Trial>) -> Html {
         let Self { work, offer, scan, .. } = *self;
         let notes =
             Vec::from_iter(offer.sheet.notes.iter().map(|it| look.text(it).replace('`', "")));
@@ -164,7 +164,7 @@ impl SheetPage<'_> {
         } }
     }
 
-    fn preconditions(&self, look: &Look) -> Markup {
+    fn preconditions(&self, look: &Look) -> Html {
         html! {
             @if self.visitor.parameters.contains_key("confirmed") && !self.rows.is_empty() {
                 p #unfinished .notice role="status" { (look.say(
@@ -186,7 +186,7 @@ impl SheetPage<'_> {
         }
     }
 
-    fn invitation(&self, look: &Look) -> Markup {
+    fn invitation(&self, look: &Look) -> Html {
         let every = look.say("Release every column instead", "改为发布全部列");
         html! { form #invitation method="post" action=(self.work.url("/needs")) {
             p .sentence { (look.say("Tick what the study needs.", "请勾选研究所需的变量。")) }
@@ -198,7 +198,7 @@ impl SheetPage<'_> {
         } }
     }
 
-    fn form(&self, look: &Look) -> Markup {
+    fn form(&self, look: &Look) -> Html {
         let (edited, pages) = (self.edited(), Vec::from_iter(self.rows.chunks(ROWS_PER_PAGE)));
         let asked = self.visitor.parameters.get("page").and_then(|page| page.parse().ok());
         let first = edited.or_else(|| self.rows.iter().position(Sentence::is_open)).unwrap_or(0);
@@ -240,7 +240,7 @@ impl SheetPage<'_> {
         } }
     }
 
-    fn items(&self, look: &Look, table: &Table) -> Markup {
+    fn items(&self, look: &Look, table: &Table) -> Html {
         let items = self.offer.listed_items(table).join(look.say(", ", "、"));
         html! { @if !items.is_empty() { p .name {
             (look.say("Only the rows of ", "仅发布这些项目的记录："))
@@ -248,7 +248,7 @@ impl SheetPage<'_> {
         } } }
     }
 
-    fn footer(&self, look: &Look) -> Markup {
+    fn footer(&self, look: &Look) -> Html {
         let open = self.rows.iter().filter(|row| row.is_open()).count();
         html! { div #confirmation {
             (confirmer_field(look, self.work, false))
@@ -262,7 +262,7 @@ impl SheetPage<'_> {
         } }
     }
 
-    fn editor(&self, row: &Sentence<'_>) -> Markup {
+    fn editor(&self, row: &Sentence<'_>) -> Html {
         let (look, entry) = (&self.visitor.look, row.entry);
         let file = &self.offer.sheet.tables[row.line].file;
         html! { div .editing id={ "editor-" (encode(&entry.id)) } {

@@ -1,6 +1,6 @@
 //! The folded fields for the finer answers about a column or a table.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::sheet::{Detail, Facet, SheetError};
 use medveil_web::Look;
 
@@ -15,7 +15,7 @@ pub(super) struct DetailFields<'a> {
 
 impl DetailFields<'_> {
     /// A list for each present option, and one more where several may hold.
-    pub(super) fn render(&self, look: &Look, owner: &str, present: &[Detail]) -> Markup {
+    pub(super) fn render(&self, look: &Look, owner: &str, present: &[Detail]) -> Html {
         html! { @for facet in self.facets { div {
             @let own = present.iter().filter(|detail| detail.facet() == *facet);
             @let has_room = own.clone().all(|it| facet.is_multiple() && !it.is_usual());
@@ -63,7 +63,7 @@ pub(super) fn titles<'a>(
 }
 
 /// The line that opens the fields, with their present answers.
-pub(super) fn summary(look: &Look, titles: &[String]) -> Markup {
+pub(super) fn summary(look: &Look, titles: &[String]) -> Html {
     html! { summary .note {
         @if titles.is_empty() { (look.say("More", "更多")) }
         (titles.join(look.say("; ", "；")))

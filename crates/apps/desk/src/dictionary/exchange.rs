@@ -8,7 +8,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::sheet::Values;
 use medveil_schema::Schema;
 use medveil_web::Look;
@@ -30,7 +30,7 @@ pub(super) fn routes() -> Router<Desk> {
         .route("/data/{id}/dictionary/reuse", post(reuse))
 }
 
-pub(super) fn panel(visitor: &Visitor, work: &Work, revision: usize) -> Markup {
+pub(super) fn panel(visitor: &Visitor, work: &Work, revision: usize) -> Html {
     let (look, url) = (&visitor.look, work.url("/dictionary"));
     let mut studies = visitor.desk.0.studies.saved();
     studies.retain(|(_, settings)| settings.has_dictionary());
@@ -70,7 +70,7 @@ pub(super) fn panel(visitor: &Visitor, work: &Work, revision: usize) -> Markup {
 }
 
 /// What an uploaded spreadsheet has changed, until the next edit.
-pub(super) fn changes(look: &Look, work: &Work, revision: usize) -> Markup {
+pub(super) fn changes(look: &Look, work: &Work, revision: usize) -> Html {
     let (at, changes) = work.state().imported.clone();
     let changes = changes.into_iter().filter(|_| at == revision);
     let lines = Vec::from_iter(changes.map(|change| change.into_language(look.language)));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Form, Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::{LayoutEditor, LayoutPlace, sheet::TableLine};
 use medveil_schema::StatedLayout;
 use medveil_web::Look;
@@ -25,7 +25,7 @@ pub(super) fn routes() -> Router<Desk> {
 }
 
 /// What workbooks and documents hide, as long as nobody has answered for it.
-pub(super) fn hidden_parts(look: &Look, work: &Work, scan: &Scan) -> Markup {
+pub(super) fn hidden_parts(look: &Look, work: &Work, scan: &Scan) -> Html {
     html! { @for source in scan.sources.iter().filter(|source| source.has_unanswered_parts()) {
         p .notice {
             @for note in source.hidden.notes() {
@@ -37,7 +37,7 @@ pub(super) fn hidden_parts(look: &Look, work: &Work, scan: &Scan) -> Markup {
 }
 
 /// A table's name in releases, with the way to change it.
-pub(super) fn summary(look: &Look, work: &Work, table: &TableLine) -> Markup {
+pub(super) fn summary(look: &Look, work: &Work, table: &TableLine) -> Html {
     html! { p { small {
         @if let Some(name) = &table.lasting_name {
             (look.say("Released as ", "发布时名为 ")) bdi .name { (name) } " · "
@@ -81,12 +81,7 @@ async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Result<Respo
     }))
 }
 
-fn fields(
-    look: &Look,
-    editor: &LayoutEditor,
-    place: &LayoutPlace,
-    typed: Option<&Fields>,
-) -> Markup {
+fn fields(look: &Look, editor: &LayoutEditor, place: &LayoutPlace, typed: Option<&Fields>) -> Html {
     let mut stated = editor.layout(&place.file).settings();
     stated.extend(editor.name(&place.file).map(|name| (NAME, name)));
     html! { @for (setting, values) in settings().filter(|(setting, _)| place.takes(setting)) {

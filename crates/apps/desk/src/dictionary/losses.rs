@@ -3,7 +3,7 @@
 use std::sync::{Arc, PoisonError};
 
 use axum::{Form, Router, extract::Path, response::Response, routing::post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::Loss;
 use medveil_schema::Schema;
 use medveil_web::Look;
@@ -23,7 +23,7 @@ pub(super) fn routes() -> Router<Desk> {
     Router::new().route("/data/{id}/losses", post(accept))
 }
 
-pub(super) fn panel(look: &Look, work: &Work, scan: &Scan) -> Markup {
+pub(super) fn panel(look: &Look, work: &Work, scan: &Scan) -> Html {
     let (revision, draft) = work.draft();
     let losses = all(work, scan);
     let is_open = |loss: &Loss| loss.accepted_by(&draft.dictionary).is_none();

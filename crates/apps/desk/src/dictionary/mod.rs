@@ -18,7 +18,7 @@ mod traits;
 use std::sync::Arc;
 
 use axum::{Router, extract::DefaultBodyLimit, response::Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::plan::builtin;
 use medveil_run::sheet::{Sheet, Status};
 use medveil_web::Look;
@@ -107,14 +107,14 @@ impl Attempt {
         if self.failed.is_some() { 422 } else { 200 }
     }
 
-    fn notice(&self, look: &Look) -> Markup {
+    fn notice(&self, look: &Look) -> Html {
         html! { @if let Some(failed) = &self.failed {
             div .notice role="alert" { (failure::explained(look, failed)) }
         } }
     }
 }
 
-fn confirmer_field(look: &Look, work: &Work, is_required: bool) -> Markup {
+fn confirmer_field(look: &Look, work: &Work, is_required: bool) -> Html {
     let name = work.state().confirmer.clone();
     html! { label .field {
         (look.say("Your name", "您的姓名"))
@@ -122,7 +122,7 @@ fn confirmer_field(look: &Look, work: &Work, is_required: bool) -> Markup {
     } }
 }
 
-fn status_mark(look: &Look, status: &Status) -> Markup {
+fn status_mark(look: &Look, status: &Status) -> Html {
     let title = status.title();
     match status {
         Status::Open | Status::Ruled => html! {},
@@ -131,7 +131,7 @@ fn status_mark(look: &Look, status: &Status) -> Markup {
     }
 }
 
-fn doubts<'a>(look: &Look, doubts: impl IntoIterator<Item = &'a Words>) -> Markup {
+fn doubts<'a>(look: &Look, doubts: impl IntoIterator<Item = &'a Words>) -> Html {
     let mut texts: Vec<&str> = doubts.into_iter().map(|doubt| look.text(doubt)).collect();
     texts.dedup();
     html! { @for text in texts { small .name { (text.replace('`', "")) } } }

@@ -1,6 +1,6 @@
 //! The fields of the row that is being edited, and their reading.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_run::sheet::{Aspect, Choice, Edit, Entry, Facet, SheetError};
 use medveil_web::Look;
@@ -12,7 +12,7 @@ use crate::form::{self, Fields, decode, encode};
 pub(super) const PREFIX: &str = "row.";
 
 /// `typed` overrides the entry's values.
-pub(super) fn fields(look: &Look, entry: &Entry, is_refused: bool, typed: &Fields) -> Markup {
+pub(super) fn fields(look: &Look, entry: &Entry, is_refused: bool, typed: &Fields) -> Html {
     let controls = Controls { look, entry, typed };
     let finer = DetailFields { prefix: PREFIX, facets: &Facet::OF_COLUMNS, typed };
     let values = Vec::from_iter(entry.examples.iter().map(|example| example.input.as_str()));
@@ -62,7 +62,7 @@ struct Controls<'a> {
 }
 
 impl Controls<'_> {
-    fn select(&self, aspect: Aspect) -> Markup {
+    fn select(&self, aspect: Aspect) -> Html {
         let (look, name) = (self.look, format!("{PREFIX}{}", aspect.name()));
         let current = self.entry.choice(aspect).map_or("", |choice| choice.name());
         let shown = self.typed.find(&name).unwrap_or(current);
@@ -84,7 +84,7 @@ impl Controls<'_> {
         } }
     }
 
-    fn text(&self, name: &str, label: &str, current: &str) -> Markup {
+    fn text(&self, name: &str, label: &str, current: &str) -> Html {
         let name = format!("{PREFIX}{name}");
         html! {
             (form::was(&name, current))
@@ -96,7 +96,7 @@ impl Controls<'_> {
     }
 }
 
-fn options(look: &Look, choices: &[Choice], shown: &str) -> Markup {
+fn options(look: &Look, choices: &[Choice], shown: &str) -> Html {
     html! { @for choice in choices {
         option value=(choice.name()) selected[choice.name() == shown] {
             (look.text(&choice.title()))

@@ -1,6 +1,6 @@
 //! A study's own rule for one column, in place of its plan's.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_web::Look;
 
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
     scan::{Scan, Table, is_identifier},
 };
 
-pub(super) fn fields(look: &Look, draft: &Draft, scan: &Scan, file: &str, header: &str) -> Markup {
+pub(super) fn fields(look: &Look, draft: &Draft, scan: &Scan, file: &str, header: &str) -> Html {
     let (Ok(Some(plan)), Some((table, at))) = (draft.plan(), scan.locate(file, header)) else {
         return html! {};
     };
@@ -25,7 +25,7 @@ pub(super) fn fields(look: &Look, draft: &Draft, scan: &Scan, file: &str, header
     } }
 }
 
-fn needed_box(look: &Look, plan: &Plan, column: &Column, at: usize) -> Markup {
+fn needed_box(look: &Look, plan: &Plan, column: &Column, at: usize) -> Html {
     let (name, is_needed) = (format!("{at}.needed"), plan.needed().contains(&column.name));
     html! {
         @if plan.recodes_locally() && (is_needed || !is_identifier(column.kind)) {

@@ -1,6 +1,6 @@
 //! A column as one sentence: what it is, what happens to it, and a value before and after.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::sheet::{Aspect, Detail, Entry, Facet, Status};
 use medveil_schema::Table;
 use medveil_web::Look;
@@ -35,7 +35,7 @@ impl Sentence<'_> {
     }
 
     /// The row, with its fields if it is being edited.
-    pub(super) fn render(&self, look: &Look, editor: Option<Markup>) -> Markup {
+    pub(super) fn render(&self, look: &Look, editor: Option<Html>) -> Html {
         let (entry, id) = (self.entry, encode(&self.entry.id));
         let (is_refused, is_edited) = (self.is_refused(), editor.is_some());
         html! { li id={ "row-" (id) } .asks[entry.needs_answer] .refused[is_refused]
@@ -125,7 +125,7 @@ impl Sentence<'_> {
         at.is_some_and(|at| self.table.columns[at].is_demographic())
     }
 
-    fn example(&self, look: &Look) -> Markup {
+    fn example(&self, look: &Look) -> Html {
         let Some(example) = self.entry.examples.first() else { return html! {} };
         let effects = self.trial.and_then(|trial| trial.effects.as_ref());
         match effects.and_then(|effects| effects.outputs.get(&self.entry.id)) {
@@ -149,7 +149,7 @@ fn is_for_node(detail: &Detail) -> bool {
     matches!(detail.facet(), Facet::Class | Facet::Clinical)
 }
 
-fn pair(look: &Look, input: &str, output: &str) -> Markup {
+fn pair(look: &Look, input: &str, output: &str) -> Html {
     html! {
         @if input != output { bdi .before { (parts::shortened(input, MAX_WIDTH)) } " → " }
         @if output.is_empty() {

@@ -8,7 +8,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::sheet::{Edit, Facet, JoinLine, Patient, Sheet, SheetError, TableLine};
 use medveil_schema::Schema;
 use medveil_web::Look;
@@ -82,13 +82,13 @@ async fn page(visitor: &Visitor, work: &Work, attempt: &Attempt) -> Response {
     })
 }
 
-fn publish_link(look: &Look, work: &Work) -> Markup {
+fn publish_link(look: &Look, work: &Work) -> Html {
     html! { a href=(work.url("/publish")) {
         (look.say("Publish to the consortium", "登记到联盟"))
     } }
 }
 
-fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) -> Markup {
+fn tables(look: &Look, work: &Work, scan: &Scan, sheet: &Sheet, typed: &Fields) -> Html {
     let mut tables = Vec::from_iter(sheet.tables.iter().enumerate());
     tables.sort_by_key(|(_, table)| group(look, table).0);
     html! {
@@ -131,7 +131,7 @@ fn group(look: &Look, table: &TableLine) -> (u8, &'static str) {
     }
 }
 
-fn summary(look: &Look, sheet: &Sheet, table: &TableLine) -> Markup {
+fn summary(look: &Look, sheet: &Sheet, table: &TableLine) -> Html {
     let joined = sheet.tables.iter().filter(|other| {
         let prefix = other.id("");
         table.joins.iter().flat_map(|join| &join.parent).any(|parent| parent.starts_with(&prefix))
@@ -159,7 +159,7 @@ fn summary(look: &Look, sheet: &Sheet, table: &TableLine) -> Markup {
     } }
 }
 
-fn table_fields(look: &Look, sheet: &Sheet, at: usize, typed: &Fields) -> Markup {
+fn table_fields(look: &Look, sheet: &Sheet, at: usize, typed: &Fields) -> Html {
     let table = &sheet.tables[at];
     let finer = DetailFields { prefix: &format!("{at}."), facets: &FACETS, typed };
     html! {
@@ -180,7 +180,7 @@ fn table_fields(look: &Look, sheet: &Sheet, at: usize, typed: &Fields) -> Markup
     }
 }
 
-fn patient_field(look: &Look, name: &str, table: &TableLine, typed: &Fields) -> Markup {
+fn patient_field(look: &Look, name: &str, table: &TableLine, typed: &Fields) -> Html {
     let current = if table.needs_answer { String::new() } else { encode(&table.patient.name()) };
     let shown = typed.find(name).unwrap_or(&current);
     html! {
@@ -198,7 +198,7 @@ fn patient_field(look: &Look, name: &str, table: &TableLine, typed: &Fields) -> 
     }
 }
 
-fn join_field(look: &Look, prefix: &str, join: &JoinLine, typed: &Fields) -> Markup {
+fn join_field(look: &Look, prefix: &str, join: &JoinLine, typed: &Fields) -> Html {
     let name = format!("{prefix}.parent");
     let current = encode(join.parent.as_deref().unwrap_or_default());
     let shown = typed.find(&name).unwrap_or(&current);
@@ -223,7 +223,7 @@ fn join_field(look: &Look, prefix: &str, join: &JoinLine, typed: &Fields) -> Mar
     }
 }
 
-fn additions(look: &Look, sheet: &Sheet, typed: &Fields) -> Markup {
+fn additions(look: &Look, sheet: &Sheet, typed: &Fields) -> Html {
     let options = html! {
         option value="" { "–" }
         @for table in &sheet.tables {

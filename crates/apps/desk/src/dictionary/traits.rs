@@ -1,12 +1,12 @@
 //! The direct questions: where birth, age, sex, home and ethnicity are.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::sheet::{Edit, Sheet, SheetError, TraitLine};
 use medveil_web::Look;
 
 use crate::{form::Fields, parts};
 
-pub(super) fn panel(look: &Look, sheet: &Sheet, typed: &Fields) -> Markup {
+pub(super) fn panel(look: &Look, sheet: &Sheet, typed: &Fields) -> Html {
     html! { @if !sheet.traits.is_empty() { details #missed .more {
         summary { (look.say("Was an age, sex or home missed?", "是否漏认了年龄、性别或住址？")) }
         p { (look.say(
@@ -24,7 +24,7 @@ pub(super) fn panel(look: &Look, sheet: &Sheet, typed: &Fields) -> Markup {
     } } }
 }
 
-pub(super) fn suggestions(sheet: &Sheet) -> Markup {
+pub(super) fn suggestions(sheet: &Sheet) -> Html {
     html! { datalist #all-columns {
         @for entry in sheet.entries().take(MAX_SUGGESTIONS) { option value=(entry.id) {} }
     } }

@@ -14,7 +14,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_web::Look;
 
 pub(crate) use self::{
@@ -44,7 +44,7 @@ pub(crate) fn detour(work: &Work) -> Option<&'static str> {
 }
 
 /// The button that loads a researcher's file, and the link to the list's text.
-pub(crate) fn loader(look: &Look, work: &Work) -> Markup {
+pub(crate) fn loader(look: &Look, work: &Work) -> Html {
     html! {
         form #loader method="post" action=(work.url("/needs/file")) enctype="multipart/form-data" {
             label .button.quiet {

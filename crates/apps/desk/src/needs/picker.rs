@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::needs::Precision;
 use medveil_schema::Table;
 use medveil_web::Look;
@@ -14,7 +14,7 @@ use crate::{
     work::Work,
 };
 
-pub(crate) fn render(look: &Look, work: &Work, offer: &Offer<'_>, scan: &Scan) -> Markup {
+pub(crate) fn render(look: &Look, work: &Work, offer: &Offer<'_>, scan: &Scan) -> Html {
     let mut tables = Vec::from_iter(offer.variables.chunk_by(|a, b| a.line.file == b.line.file));
     tables.sort_by_key(|variables| rank(variables[0].table));
     let search = look.say("Search columns and items", "搜索列或项目");
@@ -51,7 +51,7 @@ fn other_names<'a>(offer: &'a Offer<'_>, scan: &Scan) -> BTreeSet<&'a str> {
     names
 }
 
-fn table(look: &Look, list: &List, variables: &[Variable<'_>], is_open: bool) -> Markup {
+fn table(look: &Look, list: &List, variables: &[Variable<'_>], is_open: bool) -> Html {
     let Variable { line, table, .. } = variables[0];
     let (columns, items) = variables.split_at(variables.partition_point(|it| it.item.is_none()));
     let ticked = variables.iter().filter(|variable| variable.is_listed(list)).count();
@@ -76,7 +76,7 @@ fn table(look: &Look, list: &List, variables: &[Variable<'_>], is_open: bool) ->
     } }
 }
 
-fn tick_box(name: &str, is_ticked: bool, label: &Markup) -> Markup {
+fn tick_box(name: &str, is_ticked: bool, label: &Html) -> Html {
     html! { label .check {
         input type="checkbox" name=(field(name)) checked[is_ticked];
         (form::was(&field(name), if is_ticked { "on" } else { "" }))
@@ -107,7 +107,7 @@ pub(super) fn apply(offer: &Offer<'_>, list: &mut List, fields: &Fields) {
 }
 
 /// The list as text.
-pub(crate) fn text_form(look: &Look, work: &Work, revision: usize, text: &str) -> Markup {
+pub(crate) fn text_form(look: &Look, work: &Work, revision: usize, text: &str) -> Html {
     html! { form #list method="post" action=(work.url("/needs")) data-typed {
         (form::revision(revision))
         label .field {

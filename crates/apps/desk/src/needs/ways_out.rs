@@ -1,6 +1,6 @@
 //! Needs that cannot be met, with a button for each way out.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::needs::{Obstacle, PlaceLevel, Precision, UnmetNeed};
 use medveil_web::Look;
 use medveil_words::{Words, words};
@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The listed needs that the source lacks or the plan forbids. No run is needed to find them.
-pub(crate) fn obstacles(look: &Look, offer: &Offer<'_>, scan: &Scan) -> Vec<Markup> {
+pub(crate) fn obstacles(look: &Look, offer: &Offer<'_>, scan: &Scan) -> Vec<Html> {
     let Some(rules) = &offer.rules else { return Vec::new() };
     let has_only_tables = scan.tables.iter().all(crate::scan::Table::has_columns);
     let mut found = Vec::new();
@@ -51,7 +51,7 @@ pub(crate) fn obstacles(look: &Look, offer: &Offer<'_>, scan: &Scan) -> Vec<Mark
 }
 
 /// A need that a run has failed to meet, with the changes that it has tried.
-pub(crate) fn conflict(look: &Look, unmet: &UnmetNeed, run: &Run) -> Markup {
+pub(crate) fn conflict(look: &Look, unmet: &UnmetNeed, run: &Run) -> Html {
     let is_listed = List::of(&run.draft).variables.contains_key(&unmet.name);
     let can_give_up = unmet.changes.contains(&(unmet.name.clone(), None));
     html! {
@@ -85,7 +85,7 @@ pub(crate) fn conflict(look: &Look, unmet: &UnmetNeed, run: &Run) -> Markup {
 }
 
 /// The form for such buttons, which returns to the work's `page`.
-pub(crate) fn form(work: &Work, page: &str, content: &[Markup]) -> Markup {
+pub(crate) fn form(work: &Work, page: &str, content: &[Html]) -> Html {
     html! { @if !content.is_empty() {
         form #ways method="post" action=(work.url("/needs")) data-live {
             input type="hidden" name="next" value=(page);
@@ -94,7 +94,7 @@ pub(crate) fn form(work: &Work, page: &str, content: &[Markup]) -> Markup {
     } }
 }
 
-fn button(look: &Look, name: &str, precision: Option<&Precision>) -> Markup {
+fn button(look: &Look, name: &str, precision: Option<&Precision>) -> Html {
     let label = match precision.map(title) {
         Some(Words { en, zh }) => words!("{name}: {en}", "{name}：{zh}"),
         None => words!("Take {name} off the list", "将 {name} 移出清单"),

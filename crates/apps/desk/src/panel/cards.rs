@@ -1,6 +1,6 @@
 //! The cards of the panel: one for each trait, and one for the calendar.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::needs::{Calendar, Precision};
 use medveil_identifiers::kind::Kind;
 use medveil_report::describe_outcomes;
@@ -16,14 +16,14 @@ use crate::{
     trial::{Estimate, Trial},
 };
 
-pub(super) fn render(look: &Look, offer: &Offer<'_>, trial: &Trial) -> Markup {
+pub(super) fn render(look: &Look, offer: &Offer<'_>, trial: &Trial) -> Html {
     html! { div #traits .traits {
         @for personal in Trait::all(offer) { (card(look, &personal, trial)) }
         (calendar(look, offer, &trial.run.draft))
     } }
 }
 
-fn card(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Markup {
+fn card(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Html {
     let levels = personal.levels(&trial.run.draft).into_iter();
     let mut options = Vec::from_iter(
         levels.map(|it| (it.to_string(), ways_out::title(&it).into_language(look.language))),
@@ -45,7 +45,7 @@ fn card(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Markup {
     } }
 }
 
-fn effect(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Markup {
+fn effect(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Html {
     let first = personal.variables[0];
     let (traits, figures, file, about) = match (&trial.effects, trial.figures(), &trial.estimate) {
         (Some(effects), Some(figures), _) => {
@@ -67,7 +67,7 @@ fn effect(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Markup {
     }
 }
 
-fn calendar(look: &Look, offer: &Offer<'_>, draft: &Draft) -> Markup {
+fn calendar(look: &Look, offer: &Offer<'_>, draft: &Draft) -> Html {
     let mut dates = offer.variables.iter().filter(|it| it.column.kind == Some(Kind::EventDate));
     let allowed = draft.calendars();
     if allowed.is_empty() || !dates.any(|it| offer.selects(it.table, it.column)) {
@@ -103,7 +103,7 @@ fn calendar(look: &Look, offer: &Offer<'_>, draft: &Draft) -> Markup {
     } }
 }
 
-fn choices(name: &str, current: &str, options: &[(String, String)]) -> Markup {
+fn choices(name: &str, current: &str, options: &[(String, String)]) -> Html {
     html! { div .levels {
         (form::was(name, current))
         @for (value, title) in options { label {

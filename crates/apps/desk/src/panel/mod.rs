@@ -12,7 +12,7 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::get,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_errors::message;
 use medveil_run::NOTE_FILES;
 use medveil_web::Look;
@@ -92,13 +92,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 }
 
 /// The totals, or what stands in the way.
-fn status(
-    look: &Look,
-    work: &Work,
-    trial: &Trial,
-    offer: Option<&Offer<'_>>,
-    scan: &Scan,
-) -> Markup {
+fn status(look: &Look, work: &Work, trial: &Trial, offer: Option<&Offer<'_>>, scan: &Scan) -> Html {
     let Some(failed) = trial.failure() else {
         let is_awaited = trial.outcome.is_none() && trial.estimate.is_none();
         return html! { div #totals data-awaited[is_awaited] {
@@ -124,7 +118,7 @@ fn status(
     ways_out::form(work, "/plan", &ways)
 }
 
-fn group_size(look: &Look, scan: &Scan, run: &Run) -> Markup {
+fn group_size(look: &Look, scan: &Scan, run: &Run) -> Html {
     let (k, usual) = (run.plan.group(), run.draft.base.as_deref().and_then(Plan::group));
     html! {
         p .group-size {
@@ -150,7 +144,7 @@ fn group_size(look: &Look, scan: &Scan, run: &Run) -> Markup {
     }
 }
 
-fn waiting_patients(look: &Look, work: &Work, list: &List) -> Markup {
+fn waiting_patients(look: &Look, work: &Work, list: &List) -> Html {
     html! { @if let Some(patients @ 1..) = list.max_waiting {
         form #waiting method="post" action=(work.url("/needs")) data-live { p {
             input type="hidden" name="next" value="/plan";
@@ -161,7 +155,7 @@ fn waiting_patients(look: &Look, work: &Work, list: &List) -> Markup {
 }
 
 /// A first delivery with nothing left to check is created here.
-fn way_on(look: &Look, work: &Work, trial: &Trial) -> Markup {
+fn way_on(look: &Look, work: &Work, trial: &Trial) -> Html {
     let is_ready = trial.output().is_some_and(|output| {
         !output.figures.is_draft() && output.differences.is_none() && output.images.is_empty()
     });
@@ -181,7 +175,7 @@ fn way_on(look: &Look, work: &Work, trial: &Trial) -> Markup {
     } }
 }
 
-fn tools(look: &Look, work: &Work, scan: &Scan, run: &Run) -> Markup {
+fn tools(look: &Look, work: &Work, scan: &Scan, run: &Run) -> Html {
     html! { details #tools .technical {
         summary { (look.say("More tools", "更多工具")) }
         p .links {
@@ -212,7 +206,7 @@ async fn change_levels(
     }))
 }
 
-fn note_files_box(look: &Look, plan: &Plan) -> Markup {
+fn note_files_box(look: &Look, plan: &Plan) -> Html {
     let is_needed = plan.needed().contains(NOTE_FILES);
     html! {
         (form::was(NOTE_FILES, if is_needed { "on" } else { "" }))

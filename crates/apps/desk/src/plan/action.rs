@@ -1,6 +1,6 @@
 //! An action as a form: its name, and its settings with what they mean.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::action::{CLASSES, METHODS, Method, Parameter, Shape, labels, method};
 use medveil_web::Look;
 use serde_json::{Map, Value, json};
@@ -18,7 +18,7 @@ struct Setting {
 }
 
 /// The fields of a column. Their names begin with the column's number.
-pub fn fields(look: &Look, at: usize, column: &Column, action: &Value) -> Markup {
+pub fn fields(look: &Look, at: usize, column: &Column, action: &Value) -> Html {
     let chosen = name_of(action);
     let offered = METHODS
         .iter()
@@ -73,7 +73,7 @@ fn settings(action: &str, given: &Map<String, Value>) -> Vec<Setting> {
     method.parameters.iter().map(setting).collect()
 }
 
-fn field(look: &Look, at: usize, setting: &Setting) -> Markup {
+fn field(look: &Look, at: usize, setting: &Setting) -> Html {
     let Setting { parameter, is_required, value } = setting;
     let name = format!("{at}.{}", parameter.name);
     let text = value.as_ref().map(parts::text).unwrap_or_default();
@@ -116,7 +116,7 @@ fn field(look: &Look, at: usize, setting: &Setting) -> Markup {
 }
 
 /// The levels of generalisation to choose from, and some interval widths.
-pub fn classes(look: &Look) -> Markup {
+pub fn classes(look: &Look) -> Html {
     html! {
         datalist #classes {
             @for class in CLASSES.iter().chain(&["5", "10", "100"]) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_report::percentage;
 use medveil_web::Look;
 use serde_json::Value;
@@ -28,7 +28,7 @@ pub struct Effect<'a> {
 
 impl Effect<'_> {
     /// Risk and use of the release, as far as the rows tell.
-    pub fn figures(&self, failed: Option<&Failed>) -> Markup {
+    pub fn figures(&self, failed: Option<&Failed>) -> Html {
         let look = self.look;
         let Some(trial) = self.trial else {
             return html! {
@@ -92,7 +92,7 @@ impl Effect<'_> {
     }
 
     /// Shows the effect of the trial on a column.
-    pub fn column(&self, column: &Column) -> Markup {
+    pub fn column(&self, column: &Column) -> Html {
         let look = self.look;
         let Some(trial) = self.trial else { return html! {} };
         let utility = parts::items(&first(&trial.figures["utility"])["columns"]);
@@ -120,7 +120,7 @@ impl Effect<'_> {
 }
 
 /// Warns of columns that identify people and are released as they are.
-pub fn named_people(look: &Look, columns: &[String]) -> Markup {
+pub fn named_people(look: &Look, columns: &[String]) -> Html {
     html! {
         @if !columns.is_empty() {
             p .notice {
@@ -141,7 +141,7 @@ pub fn named_people(look: &Look, columns: &[String]) -> Markup {
 }
 
 /// Says how much of the data was tried.
-fn part(look: &Look, trial: &Trial) -> Markup {
+fn part(look: &Look, trial: &Trial) -> Html {
     html! {
         p .note {
             (look.say("Previewed on ", "预览基于 ")) (parts::number(trial.tried as u64))
@@ -159,7 +159,7 @@ fn pair(
     before: Option<&String>,
     after: Option<&BTreeMap<String, String>>,
     column: &str,
-) -> Markup {
+) -> Html {
     let blank = |value: Option<&String>| match value.map(String::as_str) {
         Some("") => html! { i { (look.say("empty", "空")) } },
         Some(value) => html! { bdi { (value) } },
@@ -178,7 +178,7 @@ fn pair(
 }
 
 /// Shows how a column was treated, and how much of its information is left.
-fn treatment(look: &Look, column: &Value) -> Markup {
+fn treatment(look: &Look, column: &Value) -> Html {
     let treatment = match column["treatment"].as_str().unwrap_or_default() {
         "kept" if column["changed"].as_f64() > Some(0.0) => "generalised",
         other => other,
@@ -204,7 +204,7 @@ fn treatment_name<'a>(look: &Look, treatment: &'a str) -> &'a str {
 }
 
 /// The share of information that a column retains.
-fn meter(look: &Look, share: f64) -> Markup {
+fn meter(look: &Look, share: f64) -> Html {
     let share = share.clamp(0.0, 1.0).abs();
     html! {
         meter min="0" max="100" value=(format!("{:.0}", share * 100.0))

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_identifiers::kind::Kind;
 use medveil_schema::table_name;
 use medveil_web::Look;
@@ -64,7 +64,7 @@ impl Unclassified {
         toml::to_string(&files).ok()
     }
 
-    pub(super) fn fields(&self, look: &Look, draft: &Draft, typed: &Fields) -> Markup {
+    pub(super) fn fields(&self, look: &Look, draft: &Draft, typed: &Fields) -> Html {
         html! {
             @if !self.files.is_empty() {
                 p .notice { (look.say(
@@ -93,7 +93,7 @@ impl Unclassified {
         }
     }
 
-    fn exceptions(&self, look: &Look, draft: &Draft, typed: &Fields, file: &str) -> Markup {
+    fn exceptions(&self, look: &Look, draft: &Draft, typed: &Fields, file: &str) -> Html {
         let columns = &self.files[file];
         let chosen = |column: &str| {
             let choice = typed.find(&field(file, Some(column)));
@@ -115,7 +115,7 @@ impl Unclassified {
         }
     }
 
-    fn options(&self, look: &Look, chosen: &str) -> Markup {
+    fn options(&self, look: &Look, chosen: &str) -> Html {
         html! {
             @for (name, chinese) in &self.classes {
                 @let english = name.replace('-', " ");

@@ -11,7 +11,7 @@ mod withdrawals;
 use std::{collections::BTreeSet, ffi::OsString, path::PathBuf, sync::Arc};
 
 use axum::{Form, Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_web::Look;
 use serde_json::Value;
 
@@ -118,7 +118,7 @@ fn form(
     (scan, run): (&Scan, Option<&Run>),
     typed: &Fields,
     unclassified: &Unclassified,
-) -> Markup {
+) -> Html {
     let look = &visitor.look;
     if visitor.desk.0.options.node_folder.is_none() {
         return register::form(look, work, typed);
@@ -168,7 +168,7 @@ fn form(
 }
 
 /// It has no default, since a wrong one would release people on strangers' consents.
-fn issuer_field(look: &Look, typed: &Fields) -> Markup {
+fn issuer_field(look: &Look, typed: &Fields) -> Html {
     html! {
         label .field {
             (look.say("Issuer of the patient numbers", "患者编号的编号机构"))
@@ -185,7 +185,7 @@ fn issuer_field(look: &Look, typed: &Fields) -> Markup {
     }
 }
 
-fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
+fn caveats(look: &Look, work: &Work, scan: &Scan) -> Html {
     let draft = work.draft().1;
     let unread = scan.unreadable.iter().map(|loss| &loss.file);
     let models = scan.tables.iter().filter_map(|table| table.model.clone());
@@ -210,7 +210,7 @@ fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
     }
 }
 
-fn result(visitor: &Visitor, scan: &Scan, done: &Value) -> Markup {
+fn result(visitor: &Visitor, scan: &Scan, done: &Value) -> Html {
     let (look, contents) = (&visitor.look, &done["contents"]);
     let heads = [
         (look.say("File", "文件"), false),
@@ -241,7 +241,7 @@ fn result(visitor: &Visitor, scan: &Scan, done: &Value) -> Markup {
     }
 }
 
-fn next_steps(look: &Look, node: &str, done: &Value) -> Markup {
+fn next_steps(look: &Look, node: &str, done: &Value) -> Html {
     // Passkeys, and so the console's sessions, need a host name.
     let node = node.trim_end_matches('/').replacen("http://127.0.0.1:", "http://localhost:", 1);
     html! {

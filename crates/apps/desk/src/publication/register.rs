@@ -2,7 +2,7 @@
 
 use std::{path::Path, sync::Arc};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_web::Look;
 use serde_json::Value;
 
@@ -21,7 +21,7 @@ use crate::{
     work::{Work, json},
 };
 
-pub(super) fn form(look: &Look, work: &Work, typed: &Fields) -> Markup {
+pub(super) fn form(look: &Look, work: &Work, typed: &Fields) -> Html {
     let fields = [
         ("label", look.say("Public name (a-z, 0-9, -)", "公开代号（小写字母、数字、连字符）"), ""),
         ("node", look.say("Node address", "节点地址"), NODE),
@@ -86,14 +86,8 @@ pub(super) fn start(
     })
 }
 
-pub(super) fn result(
-    look: &Look,
-    work: &Work,
-    scan: &Scan,
-    typed: &Fields,
-    done: &Value,
-) -> Markup {
-    let (print, none) = (&done["fingerprint"], Markup::default);
+pub(super) fn result(look: &Look, work: &Work, scan: &Scan, typed: &Fields, done: &Value) -> Html {
+    let (print, none) = (&done["fingerprint"], Html::default);
     html! {
         (parts::figures([
             (look.say("Records", "记录数"), parts::count(&print["count"]), none()),

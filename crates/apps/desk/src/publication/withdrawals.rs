@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, ffi::OsString, path::Path, sync::Arc};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_errors::{Message, message, phrase};
 use medveil_persons::register::{Finding, Status};
 use medveil_run::StudyHistory;
@@ -126,7 +126,7 @@ pub(super) async fn look_up(
 }
 
 /// The part of the form that says what becomes of them, and asks to confirm the new ones.
-pub(super) fn section(look: &Look, work: &Work, run: &Run) -> Markup {
+pub(super) fn section(look: &Look, work: &Work, run: &Run) -> Html {
     html! {
         @if run.lookup().is_held() {
             (withdrawals::held_notice(look, work))

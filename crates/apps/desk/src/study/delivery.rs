@@ -3,7 +3,7 @@
 use std::fs;
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::{delivery::DeliveryCounts, receipt::Receipt};
 use medveil_report::{knowledge, percentage};
 use medveil_run::{Delivery, StudyHistory, trial_delivery};
@@ -41,7 +41,7 @@ impl Differences {
         Some(Self { next, last, withheld })
     }
 
-    pub(crate) fn render(&self, look: &Look) -> Markup {
+    pub(crate) fn render(&self, look: &Look) -> Html {
         let Self { next, last, withheld } = self;
         let figure = |count: &'static Count| {
             (look.text(&count.title), count.shown(next), html! { (look.text(&count.remark)) })
@@ -83,7 +83,7 @@ impl Differences {
     }
 }
 
-pub(super) fn risk(look: &Look, delivery: &Delivery) -> Markup {
+pub(super) fn risk(look: &Look, delivery: &Delivery) -> Html {
     match delivery.risk.zip(delivery.knows) {
         Some((share, knows)) => html! {
             @if delivery.draft { (look.say("Draft: up to ", "草稿：至多 ")) }
@@ -95,7 +95,7 @@ pub(super) fn risk(look: &Look, delivery: &Delivery) -> Markup {
 }
 
 /// The link to the pseudonyms that the recipient must delete, if there are any.
-pub(crate) fn deletion_link(look: &Look, delivery: &Delivery, url: &str) -> Markup {
+pub(crate) fn deletion_link(look: &Look, delivery: &Delivery, url: &str) -> Html {
     html! { @if !delivery.deletions.is_empty() {
         a .button.quiet href=(url) {
             (look.say("Deletion list", "删除清单")) " (" (delivery.deletions.len()) ")"

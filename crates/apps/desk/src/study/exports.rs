@@ -1,7 +1,7 @@
 //! Asks what a study's exports hold, when one has some earlier patients and lacks others.
 
 use axum::{Form, Router, extract::Path, response::Response, routing::post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::delivery::Exports;
 use medveil_web::Look;
 
@@ -43,7 +43,7 @@ pub(crate) fn ask(visitor: &Visitor, work: &Work, run: &Run) -> Response {
 }
 
 /// Stands in for the results of a run that needs the answer.
-pub(crate) fn notice(look: &Look, work: &Work) -> Markup {
+pub(crate) fn notice(look: &Look, work: &Work) -> Html {
     html! { div .notice role="alert" {
         p { (cause(look)) }
         a .button href=(work.url("/release")) {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::delivery::Exports;
 use medveil_errors::phrase;
 use medveil_web::Look;
@@ -13,7 +13,7 @@ use crate::{
     work::Work,
 };
 
-pub(crate) fn fields(look: &Look, draft: &Draft) -> Markup {
+pub(crate) fn fields(look: &Look, draft: &Draft) -> Html {
     html! {
         div .fields {
             label .field {
@@ -39,7 +39,7 @@ pub(crate) fn fields(look: &Look, draft: &Draft) -> Markup {
     }
 }
 
-fn exports_field(look: &Look, draft: &Draft) -> Markup {
+fn exports_field(look: &Look, draft: &Draft) -> Html {
     html! { label .field {
         (look.say("Each export holds", "每次导出的范围"))
         select name="exports" {

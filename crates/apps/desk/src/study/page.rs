@@ -1,7 +1,7 @@
 //! The list of studies, and the page of one study with its deliveries.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_errors::Coded as _;
 use medveil_run::Delivery;
 use medveil_web::Look;
@@ -19,7 +19,7 @@ pub(crate) fn routes() -> Router<Desk> {
 }
 
 /// The start page's list of studies.
-pub(crate) fn list(visitor: &Visitor) -> Markup {
+pub(crate) fn list(visitor: &Visitor) -> Html {
     let (look, (studies, failures)) = (&visitor.look, visitor.desk.0.studies.list());
     let title = look.say("Studies", "已有研究");
     let heads = [
@@ -77,7 +77,7 @@ async fn show(visitor: Visitor, Path(id): Path<String>) -> Result<Response, Fail
     }))
 }
 
-fn facts(look: &Look, settings: &Draft) -> Markup {
+fn facts(look: &Look, settings: &Draft) -> Html {
     let plan = settings.base.as_deref().map(|plan| purpose::title(look, plan));
     let edits = settings.k.map(|k| format!("k = {k}")).into_iter();
     let edits = Vec::from_iter(edits.chain(settings.actions.keys().cloned()));
@@ -91,7 +91,7 @@ fn facts(look: &Look, settings: &Draft) -> Markup {
     parts::facts(given.map(|(name, value)| (name.to_owned(), html! { bdi { (value) } })))
 }
 
-fn deliveries(look: &Look, study: &Study) -> Markup {
+fn deliveries(look: &Look, study: &Study) -> Html {
     let title = look.say("Deliveries", "历次交付");
     let mut heads = vec![(look.say("Delivery", "交付"), false)];
     heads.extend(delivery::COUNTS.iter().map(|count| (look.text(&count.title), true)));

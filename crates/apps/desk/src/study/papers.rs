@@ -6,7 +6,7 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_errors::message;
 use medveil_web::Look;
 
@@ -29,7 +29,7 @@ pub(super) fn routes() -> Router<Desk> {
 }
 
 /// The papers of all deliveries that this desk has made for a study.
-pub(super) fn of_study(visitor: &Visitor, study: &str) -> Markup {
+pub(super) fn of_study(visitor: &Visitor, study: &str) -> Html {
     let all = Papers::all(&visitor.desk.0.studies.archive(study));
     html! { @if !all.is_empty() {
         h2 #papers { (visitor.say("Reports and approvals", "报告与签署记录")) }
@@ -45,7 +45,7 @@ pub(super) fn of_study(visitor: &Visitor, study: &str) -> Markup {
 }
 
 /// The papers of the release that a work has just made.
-pub(crate) fn of_run(visitor: &Visitor, work: u64, run: &Run) -> Option<Markup> {
+pub(crate) fn of_run(visitor: &Visitor, work: u64, run: &Run) -> Option<Html> {
     let studies = &visitor.desk.0.studies;
     let study = studies.id(&run.draft.key, &run.scope.study);
     let papers =
@@ -53,7 +53,7 @@ pub(crate) fn of_run(visitor: &Visitor, work: u64, run: &Run) -> Option<Markup> 
     Some(render(visitor, &study, &papers, &format!("?work={work}")))
 }
 
-fn render(look: &Look, study: &str, papers: &Papers, query: &str) -> Markup {
+fn render(look: &Look, study: &str, papers: &Papers, query: &str) -> Html {
     let (url, approvals) = (format!("/studies/{study}/papers/{}", papers.id), papers.approvals());
     let form = approval_form(look, &format!("{url}{query}"));
     html! {
@@ -83,7 +83,7 @@ fn render(look: &Look, study: &str, papers: &Papers, query: &str) -> Markup {
     }
 }
 
-fn approval_form(look: &Look, url: &str) -> Markup {
+fn approval_form(look: &Look, url: &str) -> Html {
     html! { form .filters method="post" action=(url) enctype="multipart/form-data" {
         label { (look.say("Signed by", "签署人")) input name="by" required maxlength=(MAX_NAME); }
         label {

@@ -13,7 +13,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_run::{Discovery, Source, sheet::Sheet};
 use medveil_schema::Table;
 use medveil_table::Hints;
@@ -113,7 +113,7 @@ impl Trial {
         self.outcome.as_ref()?.as_ref().err()
     }
 
-    pub(crate) fn progress(&self, look: &Look, work: &Work) -> Markup {
+    pub(crate) fn progress(&self, look: &Look, work: &Work) -> Html {
         html! { @if self.is_pending { (parts::pending(look, work, &self.run.job)) } }
     }
 }

@@ -1,6 +1,6 @@
 //! The buttons that settle a line. Each one replaces a line of the list, or adds one.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_persons::register::{Finding, Patient, Status};
 use medveil_web::Look;
 
@@ -20,7 +20,7 @@ impl<'a> Decisions<'a> {
     }
 
     /// A line that holds the release, with its ways out.
-    pub(super) fn question(&self, finding: &Finding) -> Markup {
+    pub(super) fn question(&self, finding: &Finding) -> Html {
         let (look, line) = (self.look, self.line(finding));
         html! { section .panel {
             h3 { bdi .name { (finding.text) } " " (table::state(look, finding)) }
@@ -45,7 +45,7 @@ impl<'a> Decisions<'a> {
     }
 
     /// The button that undoes a settled line.
-    pub(super) fn undo(&self, finding: &Finding) -> Markup {
+    pub(super) fn undo(&self, finding: &Finding) -> Html {
         let (look, line) = (self.look, self.line(finding));
         match finding.status {
             _ if line.is_some() && finding.is_new => self.removal(line),
@@ -57,11 +57,11 @@ impl<'a> Decisions<'a> {
         }
     }
 
-    pub(super) fn removal(&self, line: Option<&str>) -> Markup {
+    pub(super) fn removal(&self, line: Option<&str>) -> Html {
         self.button(self.look.say("Remove the line", "删除此行"), line, "")
     }
 
-    fn doubtful(&self, finding: &Finding, patient: &Patient) -> Markup {
+    fn doubtful(&self, finding: &Finding, patient: &Patient) -> Html {
         let look = self.look;
         let mut withdrawn = self.findings.iter().filter(|other| other.status == Status::Withdrawn);
         let is_withdrawn = withdrawn.any(|other| other.patients.contains(patient));
@@ -83,7 +83,7 @@ impl<'a> Decisions<'a> {
         }
     }
 
-    fn correction(&self, finding: &Finding) -> Markup {
+    fn correction(&self, finding: &Finding) -> Html {
         let (look, line) = (self.look, self.line(finding));
         let text = match finding.status {
             Status::NotWithdrawn => finding.text.trim_start_matches('+'),
@@ -101,7 +101,7 @@ impl<'a> Decisions<'a> {
         } }
     }
 
-    fn button(&self, title: &str, old: Option<&str>, new: &str) -> Markup {
+    fn button(&self, title: &str, old: Option<&str>, new: &str) -> Html {
         html! { form method="post" action=(self.url) {
             (replaced(old))
             button .quiet name="withdrawn" value=(new) { (title) }
@@ -114,7 +114,7 @@ impl<'a> Decisions<'a> {
     }
 }
 
-fn replaced(line: Option<&str>) -> Markup {
+fn replaced(line: Option<&str>) -> Html {
     html! { @if let Some(line) = line {
         input type="hidden" name="line" value=(form::encode(line));
     } }

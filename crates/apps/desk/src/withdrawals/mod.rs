@@ -19,7 +19,7 @@ mod lookup;
 mod table;
 
 use axum::{Form, Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_persons::register::{Finding, Status};
 use medveil_run::StudyHistory;
 use medveil_web::Look;
@@ -85,7 +85,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 }
 
 /// The lines that hold nothing: the new ones, and those of earlier deliveries.
-fn settled(look: &Look, findings: &[Finding], decisions: &Decisions<'_>) -> Markup {
+fn settled(look: &Look, findings: &[Finding], decisions: &Decisions<'_>) -> Html {
     let settled = findings.iter().filter(|finding| !finding.status.holds());
     let (new, earlier): (Vec<_>, Vec<_>) = settled.partition(|finding| finding.is_new);
     let undo = |finding: &Finding| decisions.undo(finding);
@@ -106,7 +106,7 @@ fn settled(look: &Look, findings: &[Finding], decisions: &Decisions<'_>) -> Mark
 }
 
 /// The list of a run that has failed before it could search.
-fn unsearched(look: &Look, list: &str, decisions: &Decisions<'_>) -> Markup {
+fn unsearched(look: &Look, list: &str, decisions: &Decisions<'_>) -> Html {
     html! {
         h2 { (look.say("Not looked up yet", "尚未查找")) }
         ul .checklist {
@@ -130,7 +130,7 @@ async fn change(
 }
 
 /// The field that adds lines to the list.
-pub(crate) fn field(look: &Look) -> Markup {
+pub(crate) fn field(look: &Look) -> Html {
     html! { label .field {
         (look.say("Patients who have withdrawn", "已撤回同意的患者"))
         textarea name="withdrawn" rows="2" autocomplete="off" {}
@@ -143,7 +143,7 @@ pub(crate) fn field(look: &Look) -> Markup {
 }
 
 /// The part of the release's form in which the steward confirms whom the new lines have found.
-pub(crate) fn confirmation(look: &Look, work: &Work, run: &Run) -> Markup {
+pub(crate) fn confirmation(look: &Look, work: &Work, run: &Run) -> Html {
     let lookup = run.lookup();
     let title = look.say("Check the withdrawals", "核对撤回的患者");
     html! {
@@ -168,7 +168,7 @@ pub(crate) fn confirmation(look: &Look, work: &Work, run: &Run) -> Markup {
 }
 
 /// Stands in for the results of a run whose list holds the release.
-pub(crate) fn held_notice(look: &Look, work: &Work) -> Markup {
+pub(crate) fn held_notice(look: &Look, work: &Work) -> Html {
     html! { div .notice role="alert" {
         p { (look.say(
             "The release waits until every withdrawal names exactly one patient, or is dismissed.",
@@ -181,7 +181,7 @@ pub(crate) fn held_notice(look: &Look, work: &Work) -> Markup {
 }
 
 /// The withdrawals in a study's record, and the works with further ones.
-pub(crate) fn of_study(visitor: &Visitor, study: &Draft) -> Markup {
+pub(crate) fn of_study(visitor: &Visitor, study: &Draft) -> Html {
     let look = &visitor.look;
     let stored = StudyHistory::withdrawals(&study.key, &study.study()).map_err(Failed::coded);
     let findings = stored.as_deref().unwrap_or_default().iter();

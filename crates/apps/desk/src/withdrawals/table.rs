@@ -1,6 +1,6 @@
 //! Shows lines of withdrawals with their patients.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_persons::register::{Finding, Patient, Status};
 use medveil_web::Look;
 
@@ -11,8 +11,8 @@ pub(super) fn render<'a>(
     look: &Look,
     title: &str,
     findings: impl Iterator<Item = &'a Finding>,
-    action: Option<&dyn Fn(&Finding) -> Markup>,
-) -> Markup {
+    action: Option<&dyn Fn(&Finding) -> Html>,
+) -> Html {
     let mut heads = vec![
         (look.say("Entered", "填写内容"), false),
         (look.say("Patient found", "对应的患者"), false),
@@ -41,7 +41,7 @@ fn typed(finding: &Finding) -> &str {
 }
 
 /// What the steward recognises a patient by, as far as the exports have it.
-pub(super) fn patient(look: &Look, patient: &Patient) -> Markup {
+pub(super) fn patient(look: &Look, patient: &Patient) -> Html {
     let Patient { number, column, name, birth, pseudonym } = patient;
     let facts = [
         (column.as_str(), number),
@@ -63,7 +63,7 @@ pub(super) fn patient(look: &Look, patient: &Patient) -> Markup {
     }
 }
 
-pub(super) fn state(look: &Look, finding: &Finding) -> Markup {
+pub(super) fn state(look: &Look, finding: &Finding) -> Html {
     let (tone, word) = match finding.status {
         Status::Withdrawn => (Tone::Good, look.say("Left out", "不予交付")),
         Status::Dismissed => (Tone::Waiting, look.say("Dismissed", "已忽略")),

@@ -6,7 +6,7 @@
 //! holder of such a key could make two replicas with different rules disagree.
 
 use chacha20::ChaCha20Rng;
-use chacha20::rand_core::{Rng as _, SeedableRng as _};
+use chacha20::rand_core::SeedableRng as _;
 use ed25519_zebra::{Signature, SigningKey, VerificationKey, VerificationKeyBytes, batch};
 use sha2::{Digest, Sha256};
 
@@ -46,7 +46,7 @@ pub fn verify_batch<'a>(entries: impl Iterator<Item = Entry<'a>>) -> bool {
         let key = VerificationKeyBytes::from(*entry.key);
         verifier.queue((key, Signature::from_bytes(entry.signature), &entry.message));
     }
-    verifier.verify(Coefficients(ChaCha20Rng::from_seed(transcript.finalize().into()))).is_ok()
+    verifier.verify(ChaCha20Rng::from_seed(transcript.finalize().into())).is_ok()
 }
 
 /// The public key of a seed.
@@ -58,30 +58,6 @@ pub fn public(seed: &[u8; 32]) -> [u8; 32] {
 pub fn sign(seed: &[u8; 32], message: &[u8]) -> [u8; 64] {
     SigningKey::from(*seed).sign(message).to_bytes()
 }
-
-/// The random generator with the traits that the verifier requires.
-struct Coefficients(ChaCha20Rng);
-
-impl rand_core_06::RngCore for Coefficients {
-    fn next_u32(&mut self) -> u32 {
-        self.0.next_u32()
-    }
-
-    fn next_u64(&mut self) -> u64 {
-        self.0.next_u64()
-    }
-
-    fn fill_bytes(&mut self, bytes: &mut [u8]) {
-        self.0.fill_bytes(bytes);
-    }
-
-    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), rand_core_06::Error> {
-        self.0.fill_bytes(bytes);
-        Ok(())
-    }
-}
-
-impl rand_core_06::CryptoRng for Coefficients {}
 
 #[cfg(test)]
 mod tests {

@@ -33,10 +33,7 @@ impl Table {
         if bytes.len() != expected {
             return Err(FaultKind::Length { found: bytes.len() as u64, expected: expected as u64 });
         }
-        let leaves = bytes
-            .chunks_exact(32)
-            .map(|leaf| Digest(leaf.try_into().expect("chunks of 32 bytes")))
-            .collect();
+        let leaves = bytes.as_chunks().0.iter().copied().map(Digest).collect();
         let table = Table::new(leaves, layout.scheme().total(), layout.stripes_of(segment).start);
         if table.digest() == *digest { Ok(table) } else { Err(FaultKind::WrongTable) }
     }

@@ -214,10 +214,9 @@ impl<'a, K: Key> ExactSearch<'a, K> {
 
     fn push_coarser(&self, shared: &mut Shared<K>, waiting: Waiting) {
         let lattice = self.checker.lattice;
-        for attribute in usize::from(waiting.from)..lattice.attributes() {
+        for (attribute, parts) in self.parts.iter().enumerate().skip(waiting.from.into()) {
             if let Some(node) = lattice.raise(waiting.node, attribute) {
                 let level = usize::from(lattice.level(node, attribute));
-                let parts = &self.parts[attribute];
                 let total = waiting.total - parts[level - 1] + parts[level];
                 shared.frontier.push(Reverse(Waiting { total, node, from: attribute as u8 }));
             }

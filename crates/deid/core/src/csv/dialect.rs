@@ -89,7 +89,7 @@ impl Hints {
     }
 }
 
-const CANDIDATES: [u8; 4] = [b',', b';', b'\t', b'|'];
+const CANDIDATES: [u8; 4] = *b",;\t|";
 
 impl Dialect {
     /// The dialect in which this product writes UTF-8.
@@ -495,7 +495,7 @@ mod tests {
             Around { above: 2, totals: 1, blank: 30, dates: Order::DayFirst, ..Around::default() };
         for encoding in ["utf-8", "gb18030", "windows-1252", "utf-16le", "shift_jis"] {
             let encoding = Encoding::from_label(encoding).unwrap();
-            for delimiter in [b',', b'\t', b'|', b';', b':'] {
+            for delimiter in *b",\t|;:" {
                 for (mark, header, around) in [
                     (false, true, Around::default()),
                     (true, false, Around::default()),

@@ -234,7 +234,7 @@ mod tests {
             from in 0..40_usize,
         ) {
             let from = from.min(bytes.len());
-            let naive = (from..bytes.len()).find(|at| [b',', b'\n'].contains(&bytes[*at]));
+            let naive = (from..bytes.len()).find(|at| b",\n".contains(&bytes[*at]));
             prop_assert_eq!(field_end(&bytes, from, b','), naive.unwrap_or(bytes.len()));
         }
     }

@@ -119,7 +119,7 @@ impl Proof<'_> {
     ) -> Option<[Stored<'a>; 2]> {
         let vr = source.set().element(tag)?.0.vr;
         let is_kept = self.rules.decide(tag, vr, &[]).fate.keeps();
-        Some([source.element(tag)?, released.element(tag)?]).filter(|_| is_kept)
+        is_kept.then_some([source.element(tag)?, released.element(tag)?])
     }
 
     /// Whether each area of the plan is among the `covered` ones, or shows nothing in any frame.

@@ -165,7 +165,7 @@ impl Evaluation<'_> {
         }
 
         // A value that its treatment leaves may still repeat an identifier.
-        let unchanged = Some(field.value).filter(|_| field.field.duty == Duty::Clean);
+        let unchanged = (field.field.duty == Duty::Clean).then_some(field.value);
         let texts = all.iter().map(|(text, _)| text.as_str()).chain(unchanged);
         let repeat = texts
             .filter_map(|text| self.without_repeats(text))

@@ -92,7 +92,7 @@ impl Head {
         let windows = narrow.windows(WINDOW * NARROW).step_by(NARROW);
         windows.for_each(|window| second.apply(window, &mut judged));
         rectify(&mut judged);
-        judged.chunks_exact(NARROW).for_each(|row| third.apply(row, &mut scores));
+        judged.as_chunks::<NARROW>().0.iter().for_each(|row| third.apply(row, &mut scores));
         let mut shares = scores.as_chunks().0.to_vec();
         shares.iter_mut().for_each(|scores| softmax(scores));
         Pass { narrow, judged, shares }

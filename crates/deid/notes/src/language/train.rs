@@ -126,7 +126,7 @@ fn add_slopes(head: &Head, vectors: &Matrix, roles: &[usize], slopes: &mut Head)
         of_second.add_slopes(&pass.narrow[window.clone()], &judged);
         second.pass_back(&pass.narrow[window.clone()], &judged, &mut narrow[window]);
     }
-    for (inputs, outputs) in vectors.rows().zip(narrow[PADDING..].chunks_exact(NARROW)) {
+    for (inputs, outputs) in vectors.rows().zip(narrow[PADDING..].as_chunks::<NARROW>().0) {
         if outputs.iter().any(|slope| *slope != 0.0) {
             of_first.add_slopes(inputs, outputs);
         }

@@ -345,7 +345,7 @@ impl Attribute {
                 // Digits may be as wide as ideographs.
                 let digits = piece.chars().take(9).map(|c| u32::from(c) & 0xf);
                 let value = digits.fold(0, |value, digit| value * 10 + digit);
-                let size = match Some(value).filter(|_| length < 10) {
+                let size = match (length < 10).then_some(value) {
                     Some(0..=12) if length <= 2 => 1,
                     Some(13..=31) if length == 2 => 2,
                     Some(32..=99) if length == 2 => 3,

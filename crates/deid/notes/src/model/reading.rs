@@ -91,8 +91,7 @@ impl Reader {
                 Class::Verb | Class::Adverb | Class::Other => Class::Noun,
                 class => class,
             };
-            for at in edge.start..edge.end {
-                let [roles @ .., none] = self.roles[at];
+            for (at, &[roles @ .., none]) in (edge.start..).zip(&self.roles[edge.start..edge.end]) {
                 let odds = roles.map(|cost| {
                     let steps = ((i64::from(none) - i64::from(cost)) >> 3).clamp(-6, 7) + 7;
                     select_unpredictable(cost == NEVER, 0, steps as u8)

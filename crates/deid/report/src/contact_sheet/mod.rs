@@ -3,7 +3,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::image_review::{ImageDecisions, PendingImage, PendingImages, Preview};
 use sha2::{Digest, Sha256};
@@ -32,7 +32,7 @@ pub fn contact_sheet(
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta http-equiv="Content-Security-Policy" content=(policy);
                 title { (title) }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 h1 { (title) }
@@ -64,14 +64,14 @@ pub fn contact_sheet(
                     button #rest { (text("Confirm the rest as it is", "其余维持现状")) }
                     output #decided { "0" } " / " (pending.images.len())
                 }
-                script { (PreEscaped(SCRIPT)) }
+                script { (Html::from_already_escaped_const(SCRIPT)) }
             }
         }
     };
     page.into_string()
 }
 
-fn card(image: &PendingImage, language: Language) -> Markup {
+fn card(image: &PendingImage, language: Language) -> Html {
     let text = |en, zh| pick(language, en, zh);
     let can_cover = image.preview.as_ref().is_some_and(|preview| !preview.areas.is_empty());
     let current = if image.withheld.is_some() { "reject" } else { "cover" };
@@ -111,7 +111,7 @@ fn card(image: &PendingImage, language: Language) -> Markup {
 }
 
 /// A frame as SVG, with the areas to cover as a `path`.
-pub fn image_preview(preview: &Preview, name: &str) -> Markup {
+pub fn image_preview(preview: &Preview, name: &str) -> Html {
     let [width, height] = preview.size;
     let outline = |[x, y, wide, high]: &[usize; 4]| format!("M{x} {y}h{wide}v{high}h-{wide}z");
     html! {

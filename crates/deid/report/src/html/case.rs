@@ -1,13 +1,13 @@
 //! The section about the case for which the plan was strengthened.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::figure::count;
 use super::{say, text};
 use crate::Report;
 
 /// The section. It is empty if the plan was run as it is written.
-pub(super) fn section(report: &Report) -> Markup {
+pub(super) fn section(report: &Report) -> Html {
     let Some(case) = &report.case else { return html! {} };
     let (before, k) = (case.k_before, case.k);
     let percent = f64::from(case.max_risk_ppm) / 10_000.0;

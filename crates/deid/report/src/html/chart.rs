@@ -1,7 +1,7 @@
 //! Charts as inline SVG. Numbers are inside the chart, and the caption explains them in both
 //! languages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::{BENCHMARKS, Bucket, Correlation, Risk};
 use medveil_math::PortableMath;
 
@@ -13,7 +13,7 @@ const BEFORE: &str = "#9aa5b1";
 const AFTER: &str = "#0b6468";
 
 /// An axis title in both languages.
-fn axis_title(x: i32, y: i32, anchor: &str, en: &str, zh: &str) -> Markup {
+fn axis_title(x: i32, y: i32, anchor: &str, en: &str, zh: &str) -> Html {
     html! {
         text .en lang="en" x=(x) y=(y) text-anchor=(anchor) { (en) }
         text .zh lang="zh-Hans" x=(x) y=(y) text-anchor=(anchor) { (zh) }
@@ -22,7 +22,7 @@ fn axis_title(x: i32, y: i32, anchor: &str, en: &str, zh: &str) -> Markup {
 
 /// The highest risk before and after, with the threshold. The scale is logarithmic, from 1 in 1000
 /// to certainty.
-pub(super) fn gauge(before: Option<&Risk>, after: &Risk, threshold: f64, caption: &str) -> Markup {
+pub(super) fn gauge(before: Option<&Risk>, after: &Risk, threshold: f64, caption: &str) -> Html {
     const LEFT: f64 = 24.0;
     const WIDTH: f64 = 752.0;
     let at = |risk: f64| LEFT + WIDTH * (1.0 + risk.clamp(0.001, 1.0).portable_log10() / 3.0);
@@ -64,7 +64,7 @@ pub(super) fn gauge(before: Option<&Risk>, after: &Risk, threshold: f64, caption
 }
 
 /// The share of records by the size of their class, before and after.
-pub(super) fn histogram(before: Option<&[Bucket]>, after: &[Bucket], caption: &str) -> Markup {
+pub(super) fn histogram(before: Option<&[Bucket]>, after: &[Bucket], caption: &str) -> Html {
     const BOTTOM: f64 = 172.0;
     const HEIGHT: f64 = 140.0;
     let slot = 800.0 / after.len().max(1) as f64;
@@ -109,7 +109,7 @@ pub(super) fn range(bucket: &Bucket) -> String {
 }
 
 /// A share as a bar of fixed length.
-pub(super) fn bar(share: f64) -> Markup {
+pub(super) fn bar(share: f64) -> Html {
     let width = share.clamp(0.0, 1.0) * 120.0;
     html! {
         svg .bar viewBox="0 0 120 10" preserveAspectRatio="none" aria-hidden="true" {
@@ -121,7 +121,7 @@ pub(super) fn bar(share: f64) -> Markup {
 
 /// The loss of the best transformation for each k, with one line for each suppression limit. A line
 /// has a label, and a score for each of `ks`.
-pub(super) fn frontier(ks: &[u64], lines: &[(String, Vec<Option<f64>>)], caption: &str) -> Markup {
+pub(super) fn frontier(ks: &[u64], lines: &[(String, Vec<Option<f64>>)], caption: &str) -> Html {
     const LEFT: f64 = 52.0;
     const RIGHT: f64 = 690.0;
     const TOP: f64 = 14.0;
@@ -182,7 +182,7 @@ pub(super) fn frontier(ks: &[u64], lines: &[(String, Vec<Option<f64>>)], caption
 }
 
 /// The matrix of correlations before or after. Columns are shown by their numbers.
-pub(super) fn heat_map(correlation: &Correlation, after: bool, caption: &str) -> Markup {
+pub(super) fn heat_map(correlation: &Correlation, after: bool, caption: &str) -> Html {
     let matrix = if after { &correlation.after } else { &correlation.before };
     let n = matrix.len();
     let cell = 360.0 / n.max(1) as f64;

@@ -1,20 +1,20 @@
 //! The patients who can be found with each knowledge, and what a study loses.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::{Analysis, Grade, LinkedFigure};
 
 use super::figure::{count, percent};
 use super::{say, text};
 use crate::conclusion::{Conclusion, analysis, knowledge};
 
-pub(super) fn section(conclusion: &Conclusion, exact: bool) -> Markup {
+pub(super) fn section(conclusion: &Conclusion, exact: bool) -> Html {
     html! {
         @if !conclusion.grades.is_empty() { (grades(conclusion)) }
         @if !conclusion.usefulness.is_empty() { (usefulness(&conclusion.usefulness, exact)) }
     }
 }
 
-fn grades(conclusion: &Conclusion) -> Markup {
+fn grades(conclusion: &Conclusion) -> Html {
     let row = |grade: &Grade| {
         html! { tr {
             th scope="row" {
@@ -60,7 +60,7 @@ fn grades(conclusion: &Conclusion) -> Markup {
     }
 }
 
-fn usefulness(figures: &[LinkedFigure], exact: bool) -> Markup {
+fn usefulness(figures: &[LinkedFigure], exact: bool) -> Html {
     let number = |figure: &LinkedFigure, value: Option<f64>| match (value, figure.analysis) {
         (None, _) => "–".to_owned(),
         (Some(value), Analysis::Cohorts | Analysis::Returns) => count(value as u64),

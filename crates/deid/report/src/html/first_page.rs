@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::section::{fact, hash, release_model};
 use super::voice::Voice;
@@ -10,7 +10,7 @@ use super::warnings::Checklist;
 use super::{name, names, needs, pictogram, say, statement, text, words};
 use crate::{Conclusion, Document, Report, Sharing, Verdict};
 
-pub(super) fn page(document: &Document) -> Markup {
+pub(super) fn page(document: &Document) -> Html {
     let checklist = Checklist::new(document);
     let lost = BTreeSet::from_iter(document.lost_columns.values().flatten().map(String::as_str));
     html! { div .first {
@@ -27,7 +27,7 @@ pub(super) fn page(document: &Document) -> Markup {
     } }
 }
 
-fn header(Document { report, draft, .. }: &Document) -> Markup {
+fn header(Document { report, draft, .. }: &Document) -> Html {
     let plan = &report.plan;
     let version = html! {
         (name(&plan.name)) " " (say("version", "第")) " " (plan.version) (say("", " 版"))
@@ -54,7 +54,7 @@ fn header(Document { report, draft, .. }: &Document) -> Markup {
     } }
 }
 
-fn verdict(document: &Document, checklist: &Checklist<'_>) -> Markup {
+fn verdict(document: &Document, checklist: &Checklist<'_>) -> Html {
     let (report, conclusion) = (&document.report, document.conclusion.as_ref());
     let needs = conclusion.filter(|it| !it.sharing().is_refusal()).and_then(Conclusion::needs);
     let (class, mark) = match document.sharing() {
@@ -78,7 +78,7 @@ fn verdict(document: &Document, checklist: &Checklist<'_>) -> Markup {
 }
 
 /// Why the release must not be shared.
-fn reasons(report: &Report) -> Markup {
+fn reasons(report: &Report) -> Html {
     const SHOWN: usize = 5;
     let assessments = report.files.iter().filter_map(|file| file.assessment.as_ref());
     let mut kept: Vec<&str> =
@@ -86,7 +86,7 @@ fn reasons(report: &Report) -> Markup {
     kept.sort_unstable();
     kept.dedup();
     let of_files = report.files.iter().flat_map(|file| {
-        let path = Some(&file.path).filter(|_| report.files.len() > 1);
+        let path = (report.files.len() > 1).then_some(&file.path);
         file.reasons.iter().map(move |reason| (path, reason))
     });
     let all: Vec<_> = report.reasons.iter().map(|reason| (None, reason)).chain(of_files).collect();
@@ -114,7 +114,7 @@ fn reasons(report: &Report) -> Markup {
 }
 
 /// The state of the plan's own requirements, unless the headline says it.
-fn requirements(document: &Document) -> Markup {
+fn requirements(document: &Document) -> Html {
     let scope = document.conclusion.as_ref().map(Conclusion::scope).unwrap_or_default();
     let (en, zh) = (scope.en, scope.zh);
     match document.report.verdict {
@@ -140,7 +140,7 @@ fn requirements(document: &Document) -> Markup {
 }
 
 /// What a draft has in place of signatures.
-fn unsigned() -> Markup {
+fn unsigned() -> Html {
     html! { section .sign {
         h2 { (say("A draft cannot be signed", "草稿不能签署")) }
         p {
@@ -154,7 +154,7 @@ fn unsigned() -> Markup {
     } }
 }
 
-fn signatures(document: &Document) -> Markup {
+fn signatures(document: &Document) -> Html {
     let report = &document.report;
     let has_breaches =
         !report.reasons.is_empty() || report.files.iter().any(|file| !file.reasons.is_empty());

@@ -1,6 +1,6 @@
 //! The section about the search: the level of each column, and the reasons.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::rounding::RoundingSteps;
 use medveil_deid_core::search::SearchedColumn;
 
@@ -9,7 +9,7 @@ use super::{name, say, text, words};
 use crate::{Generalised, LocalRecoding, Report};
 
 /// The section. It is empty if no table was searched.
-pub(super) fn section(report: &Report) -> Markup {
+pub(super) fn section(report: &Report) -> Html {
     let searched = report.files.iter().filter_map(|file| Some((file, file.search.as_ref()?)));
     html! {
         @if searched.clone().next().is_some() {
@@ -32,7 +32,7 @@ pub(super) fn section(report: &Report) -> Markup {
     }
 }
 
-fn recoded(search: &Generalised, local: LocalRecoding<'_>, step: Option<f64>) -> Markup {
+fn recoded(search: &Generalised, local: LocalRecoding<'_>, step: Option<f64>) -> Html {
     html! { div .scroll tabindex="0" { table {
         caption { (say("Recoding after the rules. A loss of 100 % means every cell is suppressed.",
             "规则处理后的重编码。损失 100% 表示全部单元格被抑制。")) }
@@ -49,7 +49,7 @@ fn recoded(search: &Generalised, local: LocalRecoding<'_>, step: Option<f64>) ->
     } } }
 }
 
-fn levels(search: &Generalised, step: Option<f64>) -> Markup {
+fn levels(search: &Generalised, step: Option<f64>) -> Html {
     let exact = step.is_none();
     html! { div .scroll tabindex="0" { table {
         caption { (say(
@@ -68,7 +68,7 @@ fn levels(search: &Generalised, step: Option<f64>) -> Markup {
     } } }
 }
 
-fn level(column: &SearchedColumn, step: Option<f64>) -> Markup {
+fn level(column: &SearchedColumn, step: Option<f64>) -> Html {
     let exact = step.is_none();
     html! { tr {
         th scope="row" { (name(&column.column)) }
@@ -84,7 +84,7 @@ fn loss(column: &SearchedColumn, step: Option<f64>) -> String {
     if is_unchanged && step.is_some() { "–".to_owned() } else { stepped(column.loss, step) }
 }
 
-fn models(search: &Generalised, exact: bool) -> Markup {
+fn models(search: &Generalised, exact: bool) -> Html {
     let without = &search.found.without_attribute;
     html! {
         @if !search.found.models.is_empty() {

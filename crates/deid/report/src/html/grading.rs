@@ -1,6 +1,6 @@
 //! The section for an assessor: the five documents of GB/T 42460-2023, 6.6.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::{Basis, Rating};
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::ReleaseModel;
@@ -11,7 +11,7 @@ use super::{name, say, text};
 use crate::grading::RELEASE;
 use crate::{FileReport, Grading, Report, knowledge};
 
-pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
+pub(super) fn section(report: &Report, grading: &Grading) -> Html {
     let Some(level) = grading.level else { return html! {} };
     html! { section {
         h3 { (say("1. Evaluation plan", "一、评估方案")) }
@@ -75,7 +75,7 @@ pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
     } }
 }
 
-fn identifiers(file: &FileReport) -> Markup {
+fn identifiers(file: &FileReport) -> Html {
     let Some(assessment) = &file.assessment else { return html! {} };
     let list = |class: Class| {
         let items = file.items.iter().filter(|item| {
@@ -97,7 +97,7 @@ fn identifiers(file: &FileReport) -> Markup {
     } }
 }
 
-fn context(Grading { recipient, context, .. }: &Grading) -> Markup {
+fn context(Grading { recipient, context, .. }: &Grading) -> Html {
     let rating = |stated: Option<Rating>, default: Rating| {
         html! {
             (text(stated.unwrap_or(default).title()))
@@ -145,7 +145,7 @@ fn context(Grading { recipient, context, .. }: &Grading) -> Markup {
     } }
 }
 
-fn calculation(grading: &Grading) -> Markup {
+fn calculation(grading: &Grading) -> Html {
     html! {
         div .scroll tabindex="0" { table {
             caption { (say("Limit for the risk of a class: ", "等价类风险门限："))

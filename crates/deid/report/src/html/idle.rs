@@ -1,12 +1,12 @@
 //! The section about rules of the plan that matched nothing.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{name, say};
 use crate::Report;
 
 /// The section. It is empty if every rule matched something.
-pub(super) fn section(report: &Report) -> Markup {
+pub(super) fn section(report: &Report) -> Html {
     html! {
         @if !report.idle_rules.is_empty() {
             section {

@@ -1,6 +1,6 @@
 //! The section about patients over several tables and releases.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::{Earlier, Joined};
 
 use super::figure::{count, loss};
@@ -8,7 +8,7 @@ use super::{name, say};
 use crate::Report;
 
 /// The section. It is empty if nothing was joined.
-pub(super) fn section(report: &Report) -> Markup {
+pub(super) fn section(report: &Report) -> Html {
     html! {
         @if !report.linked.is_empty() || report.earlier.is_some() {
             section {
@@ -29,7 +29,7 @@ pub(super) fn section(report: &Report) -> Markup {
     }
 }
 
-fn figures(joined: &Joined) -> Markup {
+fn figures(joined: &Joined) -> Html {
     html! { table {
         caption { (say("After joining", "关联后的指标")) }
         tbody {
@@ -49,7 +49,7 @@ fn figures(joined: &Joined) -> Markup {
     } }
 }
 
-fn releases(earlier: &Earlier) -> Markup {
+fn releases(earlier: &Earlier) -> Html {
     html! {
         h3 { (say("Together with earlier releases", "与历次发布联合")) }
         (figures(&earlier.joined))

@@ -1,13 +1,13 @@
 //! The section about pseudonyms of the consortium.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::figure::count;
 use super::say;
 use crate::Report;
 
 /// The section. It is empty if the plan links nobody.
-pub(super) fn section(report: &Report) -> Markup {
+pub(super) fn section(report: &Report) -> Html {
     let Some(patients) = report.linkage else { return html! {} };
     let rows = [
         ("By the identity number", "按身份证号", patients.by_id),

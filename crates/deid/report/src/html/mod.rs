@@ -26,7 +26,7 @@ mod voice;
 mod warnings;
 mod workload;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::kind::Text;
 pub use medveil_page::responsive_document;
@@ -63,7 +63,7 @@ pub(super) fn page(content: &Document, first: Language) -> String {
 }
 
 /// The sections that have content, each with its anchor and its title in both languages.
-fn appendix(content: &Document) -> Vec<(&'static str, &'static str, &'static str, Markup)> {
+fn appendix(content: &Document) -> Vec<(&'static str, &'static str, &'static str, Html)> {
     let report = &content.report;
     let measured =
         content.conclusion.as_ref().map(|found| conclusion::section(found, report.exact));
@@ -110,7 +110,7 @@ fn appendix(content: &Document) -> Vec<(&'static str, &'static str, &'static str
         ("evidence", "Evidence", "证据", section::evidence(report)),
         ("sources", "Limits and sources", "局限与出处", section::sources(report)),
     ];
-    sections.retain(|(.., section)| !section.0.is_empty());
+    sections.retain(|(.., section)| !medveil_page::is_empty(section));
     sections
 }
 
@@ -119,26 +119,26 @@ pub(super) fn search_page(report: &SearchReport<'_>, first: Language) -> String 
     document(report.table, &search::body(report), first)
 }
 
-fn text(text: Text) -> Markup {
+fn text(text: Text) -> Html {
     say(text.en, text.zh)
 }
 
-fn words(words: &Words) -> Markup {
+fn words(words: &Words) -> Html {
     say(&words.en, &words.zh)
 }
 
 /// A member's id, marked so that a reader with the ledger can replace it with the member's name.
-pub fn member(id: &str) -> Markup {
+pub fn member(id: &str) -> Html {
     html! { span .member { (name(id)) } }
 }
 
 /// A list of [`member`]s.
-pub fn members<'a>(ids: impl Iterator<Item = &'a str>) -> Markup {
+pub fn members<'a>(ids: impl Iterator<Item = &'a str>) -> Html {
     html! { @for (at, id) in ids.enumerate() { @if at > 0 { (say(", ", "、")) } (member(id)) } }
 }
 
 /// The first names of a list, and the number of the others.
-fn names(all: &[&str], shown: usize) -> Markup {
+fn names(all: &[&str], shown: usize) -> Html {
     html! {
         (name(&all[..all.len().min(shown)].join(", ")))
         @if all.len() > shown { " … (+" (all.len() - shown) ")" }

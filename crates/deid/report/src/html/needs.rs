@@ -1,6 +1,6 @@
 //! What a study gets of each variable, in the variable's own unit.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_words::{Text, counted};
 
 use super::voice::Voice;
@@ -16,7 +16,7 @@ const NAMES: usize = 48;
 const USUAL_ROWS: usize = 5;
 
 /// `lost` has the names of the lost columns, if the page has them.
-pub(super) fn section(conclusion: &Conclusion, lost: &[&str], voice: Voice) -> Markup {
+pub(super) fn section(conclusion: &Conclusion, lost: &[&str], voice: Voice) -> Html {
     let (rows, changed) = (conclusion.need_rows(), changed_analyses(&conclusion.usefulness));
     let count = conclusion.lost_columns;
     if rows.is_empty() && changed.is_none() && count == 0 {
@@ -56,14 +56,14 @@ pub(super) fn section(conclusion: &Conclusion, lost: &[&str], voice: Voice) -> M
 }
 
 /// What is left of each variable, for the appendix.
-pub(super) fn variables(document: &Document) -> Markup {
+pub(super) fn variables(document: &Document) -> Html {
     let lines = Vec::from_iter(document.conclusion.iter().flat_map(Conclusion::variable_lines));
     html! { @if !lines.is_empty() {
         section { ul { @for line in &lines { li { (words(line)) } } } }
     } }
 }
 
-fn row(row: &NeedRow<'_>, room: usize, has_needs: bool, voice: Voice) -> Markup {
+fn row(row: &NeedRow<'_>, room: usize, has_needs: bool, voice: Voice) -> Html {
     html! { tr {
         th scope="row" { div .name {
             @for (at, own) in row.names.iter().take(room).enumerate() {

@@ -1,13 +1,13 @@
 //! The risk that the plan limits and those beyond it, each as a picture of 100 patients.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::Grade;
 use medveil_words::{Text, Words};
 
 use super::voice::Voice;
 use crate::{Conclusion, NextStep, of_hundred};
 
-pub(super) fn section(conclusion: &Conclusion, on_dates: Option<Text>, voice: Voice) -> Markup {
+pub(super) fn section(conclusion: &Conclusion, on_dates: Option<Text>, voice: Voice) -> Html {
     let higher = conclusion.higher_risks();
     let duties = [NextStep::RequireControls, NextStep::JudgePublication];
     let duty = conclusion.next_steps.iter().find(|step| duties.contains(step));
@@ -24,7 +24,7 @@ pub(super) fn section(conclusion: &Conclusion, on_dates: Option<Text>, voice: Vo
     } }
 }
 
-fn crowd(grade: Option<&Grade>, sentence: &Words, voice: Voice) -> Markup {
+fn crowd(grade: Option<&Grade>, sentence: &Words, voice: Voice) -> Html {
     html! { div .crowd {
         @if let Some(grade) = grade {
             @let found = of_hundred(grade.guess).min(100);

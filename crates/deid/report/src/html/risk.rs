@@ -1,6 +1,6 @@
 //! The section on re-identification risk.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::{Assessment, BENCHMARKS, Diverse, Evaluation, Risk, convention};
 use medveil_deid_core::plan::ReleaseModel;
 
@@ -9,7 +9,7 @@ use super::{chart, name, say, text};
 use crate::{FileReport, Report};
 
 /// The risk of each table that was measured.
-pub(super) fn section(report: &Report) -> Markup {
+pub(super) fn section(report: &Report) -> Html {
     let tables = report.files.iter().enumerate().filter_map(|(i, file)| {
         Some((i, file, file.assessment.as_ref()?, file.evaluation.as_ref()?))
     });
@@ -42,7 +42,7 @@ fn table_risk(
     assessment: &Assessment,
     evaluation: &Evaluation,
     exact: bool,
-) -> Markup {
+) -> Html {
     // In a release, the figures about the input are too coarse to be read as counts.
     let before = assessment.before.as_ref().filter(|_| exact);
     let Some(after) = assessment.after.as_ref() else {
@@ -94,8 +94,8 @@ fn table_risk(
     }
 }
 
-fn risk_table(before: Option<&Risk>, after: &Risk, evaluation: &Evaluation) -> Markup {
-    let line = |label: Markup, figure: &dyn Fn(&Risk) -> String| {
+fn risk_table(before: Option<&Risk>, after: &Risk, evaluation: &Evaluation) -> Html {
+    let line = |label: Html, figure: &dyn Fn(&Risk) -> String| {
         html! { tr {
             th scope="row" { (label) }
             @if let Some(before) = before { td .n { (figure(before)) } }
@@ -150,7 +150,7 @@ fn diverse(diverse: Option<&Diverse>) -> String {
     }
 }
 
-fn benchmarks(model: ReleaseModel) -> Markup {
+fn benchmarks(model: ReleaseModel) -> Html {
     let customary = convention(model).cell_size;
     html! {
         h3 { (say("Which risk is acceptable", "可接受风险的参照")) }

@@ -1,6 +1,6 @@
 //! The page of a search: the result, the reasons for it, and the alternatives.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::model::MODELS;
 use medveil_deid_core::search::{Achieved, Neighbour};
 
@@ -8,7 +8,7 @@ use super::figure::{count, percent};
 use super::{chart, name, say};
 use crate::SearchReport;
 
-pub(super) fn body(report: &SearchReport<'_>) -> Markup {
+pub(super) fn body(report: &SearchReport<'_>) -> Html {
     html! {
         (head(report))
         (columns(report))
@@ -20,7 +20,7 @@ pub(super) fn body(report: &SearchReport<'_>) -> Markup {
     }
 }
 
-fn head(report: &SearchReport<'_>) -> Markup {
+fn head(report: &SearchReport<'_>) -> Html {
     let asked: Vec<String> = report.problem.models.iter().map(ToString::to_string).collect();
     let proven = report.outcome.is_some_and(|outcome| outcome.proven);
     let sizes = report.class_sizes();
@@ -94,7 +94,7 @@ fn head(report: &SearchReport<'_>) -> Markup {
     }
 }
 
-fn columns(report: &SearchReport<'_>) -> Markup {
+fn columns(report: &SearchReport<'_>) -> Html {
     let levels = report
         .outcome
         .and_then(|outcome| outcome.solution.as_ref())
@@ -137,7 +137,7 @@ fn columns(report: &SearchReport<'_>) -> Markup {
     }
 }
 
-fn models(report: &SearchReport<'_>) -> Markup {
+fn models(report: &SearchReport<'_>) -> Html {
     html! {
         h2 { (say("What is guaranteed", "保证")) }
         table {
@@ -177,7 +177,7 @@ fn figure(model: &Achieved) -> String {
     }
 }
 
-fn explanation(report: &SearchReport<'_>) -> Markup {
+fn explanation(report: &SearchReport<'_>) -> Html {
     let Some(explanation) = report.explanation else { return html! {} };
     let neighbour = |neighbour: &Option<Neighbour>| match neighbour {
         None => html! { "–" },
@@ -223,7 +223,7 @@ fn explanation(report: &SearchReport<'_>) -> Markup {
     }
 }
 
-fn frontier(report: &SearchReport<'_>) -> Markup {
+fn frontier(report: &SearchReport<'_>) -> Html {
     let points = report.frontier;
     if points.is_empty() {
         return html! {};
@@ -269,7 +269,7 @@ fn frontier(report: &SearchReport<'_>) -> Markup {
     }
 }
 
-fn next_best(report: &SearchReport<'_>) -> Markup {
+fn next_best(report: &SearchReport<'_>) -> Html {
     let Some(outcome) = report.outcome.filter(|outcome| !outcome.others.is_empty()) else {
         return html! {};
     };
@@ -290,7 +290,7 @@ fn next_best(report: &SearchReport<'_>) -> Markup {
     }
 }
 
-fn evidence(report: &SearchReport<'_>) -> Markup {
+fn evidence(report: &SearchReport<'_>) -> Html {
     html! {
         h2 { (say("Evidence", "凭据")) }
         dl .evidence {

@@ -1,6 +1,6 @@
 //! Sections of the appendix: the key figures, the rules, the evidence and the sources.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::action;
 use medveil_deid_core::assess::{Level, Treatment};
 use medveil_deid_core::kind::Text;
@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The facts of the run, and its key figures.
-pub(super) fn overview(Document { report, grading, conclusion, .. }: &Document) -> Markup {
+pub(super) fn overview(Document { report, grading, conclusion, .. }: &Document) -> Html {
     let plan = &report.plan;
     html! {
         dl .facts {
@@ -30,7 +30,7 @@ pub(super) fn overview(Document { report, grading, conclusion, .. }: &Document) 
     }
 }
 
-pub(super) fn fact(en: &str, zh: &str, value: Markup) -> Markup {
+pub(super) fn fact(en: &str, zh: &str, value: Html) -> Html {
     html! { div { dt { (say(en, zh)) } dd { (value) } } }
 }
 
@@ -48,7 +48,7 @@ pub(super) fn release_model(model: ReleaseModel) -> Text {
     }
 }
 
-fn cards(report: &Report, grading: &Grading, conclusion: Option<&Conclusion>) -> Markup {
+fn cards(report: &Report, grading: &Grading, conclusion: Option<&Conclusion>) -> Html {
     // An entry without bytes is no file. The patients of FHIR files are measured together in such
     // an entry, which counts their records.
     let files = || report.files.iter().filter(|file| file.bytes_in > 0);
@@ -118,7 +118,7 @@ fn cards(report: &Report, grading: &Grading, conclusion: Option<&Conclusion>) ->
 }
 
 /// The effect of the plan on each column.
-pub(super) fn column_effects(report: &Report) -> Markup {
+pub(super) fn column_effects(report: &Report) -> Html {
     html! {
         section {
             p .note {
@@ -171,7 +171,7 @@ pub(super) fn recoding(file: &FileReport, column: &str) -> Option<Text> {
     local.or(Some(Treatment::Generalised.title()))
 }
 
-fn row(file: &FileReport, item: &Item, exact: bool) -> Markup {
+fn row(file: &FileReport, item: &Item, exact: bool) -> Html {
     let recoding = recoding(file, &item.place);
     let is_overridden = recoding.is_some() && item.action == "keep";
     let summary = action::method(&item.action).filter(|_| !is_overridden).map(|it| it.summary);
@@ -236,12 +236,12 @@ fn row(file: &FileReport, item: &Item, exact: bool) -> Markup {
     }
 }
 
-pub(super) fn hash(hash: &[u8; 32]) -> Markup {
+pub(super) fn hash(hash: &[u8; 32]) -> Html {
     html! { span .hash.v translate="no" { (hex::encode(hash)) } }
 }
 
 /// The evidence that binds the release.
-pub(super) fn evidence(report: &Report) -> Markup {
+pub(super) fn evidence(report: &Report) -> Html {
     html! {
         section {
             p {
@@ -270,7 +270,7 @@ pub(super) fn evidence(report: &Report) -> Markup {
 }
 
 /// The sources of the figures, and their limits.
-pub(super) fn sources(report: &Report) -> Markup {
+pub(super) fn sources(report: &Report) -> Html {
     const SOURCES: [&str; 7] = [
         "GB/T 37964-2019; GB/T 42460-2023, 4, 6.3, Annex D",
         "ISO/IEC 27559:2022, 7.3, 8.2.2; ISO/IEC 20889:2018",

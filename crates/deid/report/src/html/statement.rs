@@ -1,6 +1,6 @@
 //! The verdict and the table of what leaves, for the signed page, the desk and the console.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::{Accuracy, PatientCount};
 use medveil_deid_core::detect::Language;
 use medveil_words::{Text, counted};
@@ -20,7 +20,7 @@ const OVERVIEW_ROWS: usize = 6;
 const FILES_IN_ROW: usize = 8;
 
 /// The page to sign without its signatures, for those who approve a release at the console.
-pub fn decision(conclusion: &Conclusion, contents: &Manifest, language: Language) -> Markup {
+pub fn decision(conclusion: &Conclusion, contents: &Manifest, language: Language) -> Html {
     let voice = Voice::One(language);
     html! {
         (headline(conclusion, voice))
@@ -34,11 +34,11 @@ pub fn decision(conclusion: &Conclusion, contents: &Manifest, language: Language
 }
 
 /// The [`decision`] without the table of what leaves.
-pub fn verdict_panel(conclusion: &Conclusion, language: Language) -> Markup {
+pub fn verdict_panel(conclusion: &Conclusion, language: Language) -> Html {
     decision(conclusion, &Manifest::default(), language)
 }
 
-fn headline(conclusion: &Conclusion, voice: Voice) -> Markup {
+fn headline(conclusion: &Conclusion, voice: Voice) -> Html {
     let class = match conclusion.sharing() {
         sharing if sharing.is_refusal() => "panel alarm",
         Sharing::LowRisk => "notice good",
@@ -48,11 +48,11 @@ fn headline(conclusion: &Conclusion, voice: Voice) -> Markup {
 }
 
 /// The recipient, the purpose, the number of patients and every column that leaves.
-pub fn manifest_table(manifest: &Manifest, language: Language) -> Markup {
+pub fn manifest_table(manifest: &Manifest, language: Language) -> Html {
     self::manifest(manifest, Voice::One(language))
 }
 
-pub(super) fn manifest(manifest: &Manifest, voice: Voice) -> Markup {
+pub(super) fn manifest(manifest: &Manifest, voice: Voice) -> Html {
     let stated = |text: Option<&str>| text.map_or_else(|| voice.say("not stated", "未说明"), name);
     let facts = [
         (voice.say("Recipient", "接收方"), stated(manifest.recipient.as_deref())),
@@ -88,12 +88,12 @@ fn printed_lines(entry: &ManifestEntry) -> usize {
     lines.max(entry.files.len().min(FILES_IN_ROW) / 2 + 2)
 }
 
-pub(super) fn all_columns(manifest: &Manifest, voice: Voice) -> Markup {
+pub(super) fn all_columns(manifest: &Manifest, voice: Voice) -> Html {
     table(manifest.contents.iter().map(|entry| row(entry, usize::MAX, voice)), voice)
 }
 
 /// The first files with their first columns, and the way to the others.
-fn overview(manifest: &Manifest, voice: Voice) -> Markup {
+fn overview(manifest: &Manifest, voice: Voice) -> Html {
     let all = &manifest.contents;
     let files: usize = all.iter().map(|entry| entry.files.len()).sum();
     let columns: usize = all.iter().map(|entry| entry.files.len() * entry.columns.len()).sum();
@@ -116,7 +116,7 @@ fn overview(manifest: &Manifest, voice: Voice) -> Markup {
     }
 }
 
-fn table(rows: impl Iterator<Item = Markup>, voice: Voice) -> Markup {
+fn table(rows: impl Iterator<Item = Html>, voice: Voice) -> Html {
     html! { div .scroll tabindex="0" { table {
         thead { tr {
             th scope="col" { (voice.say("File", "文件")) }
@@ -126,7 +126,7 @@ fn table(rows: impl Iterator<Item = Markup>, voice: Voice) -> Markup {
     } } }
 }
 
-fn patients(patients: Option<PatientCount>, voice: Voice) -> Markup {
+fn patients(patients: Option<PatientCount>, voice: Voice) -> Html {
     let Some(patients) = patients else { return voice.say("not counted", "未统计") };
     html! {
         @match patients.accuracy {
@@ -139,7 +139,7 @@ fn patients(patients: Option<PatientCount>, voice: Voice) -> Markup {
 }
 
 /// Each list has at most `shown` names.
-fn row(entry: &ManifestEntry, shown: usize, voice: Voice) -> Markup {
+fn row(entry: &ManifestEntry, shown: usize, voice: Voice) -> Html {
     let items: Vec<&str> = entry.items.iter().map(String::as_str).collect();
     let files: Vec<&str> = entry.files.iter().map(String::as_str).collect();
     html! { tr {

@@ -1,6 +1,6 @@
 //! The section on the usefulness of each column.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::assess::{ColumnUtility, Correlation, Treatment};
 use medveil_deid_core::rounding::RoundingSteps;
 
@@ -10,7 +10,7 @@ use super::{chart, name, say, text};
 use crate::{FileReport, Report};
 
 /// The utility of the release.
-pub(super) fn section(report: &Report) -> Markup {
+pub(super) fn section(report: &Report) -> Html {
     let tables = report.files.iter().enumerate().filter_map(|(i, file)| {
         let utility = &file.assessment.as_ref()?.utility;
         (utility.sampled > 0).then_some((i, file, utility))
@@ -69,7 +69,7 @@ pub(super) fn section(report: &Report) -> Markup {
     }
 }
 
-fn utility_row(file: &FileReport, at: usize, column: &ColumnUtility, exact: bool) -> Markup {
+fn utility_row(file: &FileReport, at: usize, column: &ColumnUtility, exact: bool) -> Html {
     // A sample misses rare losses, and those of the variables that are written in a column.
     let item = file.items.get(at).filter(|item| item.place == column.column);
     let (changed, removed) = match item.and_then(|item| item.released) {
@@ -132,7 +132,7 @@ fn signed(x: f64) -> String {
     if x.abs() < 0.0005 { "0.000".into() } else { format!("{x:+.3}").replace('-', "−") }
 }
 
-fn heat(i: usize, correlation: &Correlation, exact: bool) -> Markup {
+fn heat(i: usize, correlation: &Correlation, exact: bool) -> Html {
     let (before, after) = (format!("correlation-before-{i}"), format!("correlation-after-{i}"));
     html! {
         div .pair {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_words::{Words, counted};
 
 use super::voice::Voice;
@@ -55,13 +55,13 @@ impl<'a> Checklist<'a> {
     }
 
     /// Points to the warnings, which may be below the first screen.
-    pub(super) fn reminder(&self) -> Markup {
+    pub(super) fn reminder(&self) -> Html {
         let count = self.warnings.len();
         let en = format!("Read {} below.", counted(count, "warning", "warnings"));
         html! { @if count > 0 { b { (say(&en, &format!("请阅读下方的 {count} 条警告。"))) } } }
     }
 
-    pub(super) fn section(&self, is_draft: bool) -> Markup {
+    pub(super) fn section(&self, is_draft: bool) -> Html {
         html! {
             @if !self.questions.is_empty() {
                 h2 { (say("Open questions", "待确认的问题")) }
@@ -109,13 +109,13 @@ impl Document {
 }
 
 /// Says that a list continues in the appendix.
-pub(super) fn more(count: usize) -> Markup {
+pub(super) fn more(count: usize) -> Html {
     let en = format!("{count} more: read them in the appendix.");
     html! { a href="#warnings" { (say(&en, &format!("另有 {count} 条，请阅读附录。"))) } }
 }
 
 /// All breaches, questions, warnings and notes.
-pub(super) fn by_file(report: &Report) -> Markup {
+pub(super) fn by_file(report: &Report) -> Html {
     let has_any = |file: &&FileReport| !file.warnings.is_empty() || !file.reasons.is_empty();
     html! {
         @if !report.reasons.is_empty() {

@@ -1,13 +1,13 @@
 //! The section about the study's analyses. Only the steward's report has it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::utility::{Fitted, Regression};
 
 use super::figure::percent;
 use super::{name, say, words};
 use crate::Document;
 
-pub(super) fn section(document: &Document) -> Markup {
+pub(super) fn section(document: &Document) -> Html {
     html! {
         @if !document.workload.is_empty() {
             section {
@@ -21,7 +21,7 @@ pub(super) fn section(document: &Document) -> Markup {
     }
 }
 
-fn coefficients(regression: &Regression) -> Markup {
+fn coefficients(regression: &Regression) -> Html {
     let written = |fit: Fitted| format!("{:.4} ± {:.4}", fit.estimate, fit.standard_error);
     html! { div .scroll tabindex="0" { table {
         caption {

@@ -113,7 +113,7 @@ impl<'a> Inspection<'a> {
             }
         };
         if let Some(holding) = found.iter().filter(agrees).find(is_join) {
-            return Some(place(holding)).filter(|_| !self.column(child).primary || is_anchor);
+            return (!self.column(child).primary || is_anchor).then(|| place(holding));
         }
         if self.is_reviewed(child) || own.change == Change::Removed {
             return None;

@@ -118,7 +118,7 @@ impl<'a> Release<'a> {
         }
         crate::record_store::check(schema.extract.index().identifiers())?;
         // A recorded delivery must reach the disk, which can work while the risk is measured.
-        let to_sync = Some(folder).filter(|_| schema.is_recorded);
+        let to_sync = schema.is_recorded.then_some(folder);
         let (synced, release) =
             crate::stage::sync_during(to_sync, schema.job.threads, || writer.finish(listing));
         let release = release?;

@@ -468,7 +468,7 @@ impl Succession {
 
     /// The labels after this delivery, if it has kept earlier ones.
     fn continued_labels(&self) -> Option<&FrozenLabels> {
-        Some(&*self.labelling.as_ref()?.labels).filter(|_| !self.before.labels.is_empty())
+        (!self.before.labels.is_empty()).then_some(&*self.labelling.as_ref()?.labels)
     }
 }
 

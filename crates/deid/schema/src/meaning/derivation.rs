@@ -324,9 +324,9 @@ impl FormulaSearch {
     /// The first patients who have all of these values; `None` if they are too few.
     fn cases(&self, set: &[usize], most: usize) -> Option<Vec<usize>> {
         let mut cases = Vec::with_capacity(most);
+        let present = |at: usize, word: usize| self.predictors[at].halves[word].0;
         for word in 0..self.sexes.len().div_ceil(64) {
-            let mut complete =
-                set.iter().fold(u64::MAX, |all, at| all & self.predictors[*at].halves[word].0);
+            let mut complete = set.iter().fold(u64::MAX, |all, at| all & present(*at, word));
             while complete != 0 && cases.len() < most {
                 cases.push(64 * word + complete.trailing_zeros() as usize);
                 complete &= complete - 1;

@@ -61,8 +61,8 @@ fn care_entry(placed: &ChartEntry, kind: &str) -> CareEntry {
         series: placed.series,
         latest: placed.is_latest,
         // A skin test among the allergies must not pass its drug off as one.
-        resource: Some(placed.resource)
-            .filter(|_| entry.section != Section::Allergies || kind == "AllergyIntolerance"),
+        resource: (entry.section != Section::Allergies || kind == "AllergyIntolerance")
+            .then_some(placed.resource),
         table: None
     })
 }

@@ -4,11 +4,10 @@ use std::{
     collections::BTreeMap,
     fs::File,
     io,
-    os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
 };
 
-use walkdir::{DirEntry, WalkDir};
+use walkdir::{DirEntry, WalkDir, os::unix::MetadataExt as _};
 
 use super::{
     LOCK,

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use rusqlite::{
     ToSql,
-    types::{FromSql, FromSqlResult, ToSqlOutput, ValueRef},
+    types::{Assign, FromSql, FromSqlResult, ValueRef},
 };
 
 /// The block of an entry and its index there. Places have the order of the chain.
@@ -70,8 +70,8 @@ impl FromStr for Place {
 }
 
 impl ToSql for Place {
-    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
-        Ok(self.number().into())
+    fn to_sql(&self, target: Assign) -> rusqlite::Result<()> {
+        self.number().to_sql(target)
     }
 }
 

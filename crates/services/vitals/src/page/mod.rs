@@ -1,7 +1,7 @@
 //! The doctor's page, in English and Chinese. It has no data: its script opens the viewing with the
 //! ticket after the `#` of the address, which browsers do not send to servers or their logs.
 
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use medveil_report::html::say;
 
 use crate::sign::{SIGNS, Sign};
@@ -47,7 +47,7 @@ pub(crate) fn page() -> String {
     .into_string()
 }
 
-fn data() -> Markup {
+fn data() -> Html {
     html! {
         p {
             button type="button" data-minutes="5" { (say("5 minutes", "5 分钟")) }
@@ -65,7 +65,7 @@ fn data() -> Markup {
     }
 }
 
-fn chart(sign: &Sign) -> Markup {
+fn chart(sign: &Sign) -> Html {
     let title = format!("{}-title", sign.name);
     html! {
         figure id=(sign.name) hidden {

@@ -112,7 +112,9 @@ fn every_crate_takes_the_lints_and_the_licence_of_the_workspace() {
         let denies = WITH_UNSAFE.iter().any(|(name, _)| folder(package) == *name)
             && manifest.contains("unsafe_code = \"deny\"");
         let shared = manifest.contains("[lints]\nworkspace = true");
-        assert!(shared || denies, "{} sets its own lints", package["name"]);
+        // This crate has no code, so none of its dependencies is used.
+        let is_empty = folder(package) == "base/workspace-features";
+        assert!(shared || denies || is_empty, "{} sets its own lints", package["name"]);
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Each added analysis travels in the form as a ticked checkbox, so drafts keep it too.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_jobs::Query;
 
 use super::{query, query_fields, variables::Variables};
@@ -43,7 +43,7 @@ pub(super) fn read(
 }
 
 /// The list of the added analyses.
-pub(super) fn fields(look: &Look, checked: &Checked<'_>) -> Markup {
+pub(super) fn fields(look: &Look, checked: &Checked<'_>) -> Html {
     let choices = checked.form.all(ADDED).filter_map(|text| {
         let words = Query::parse(text).ok()?.in_words();
         Some((text.to_owned(), look.say(&words.en, &words.zh).to_owned(), true))

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_cohort::AnalysisSet;
 use medveil_deid_core::needs::Calendar;
 use medveil_jobs::{Bound, Condition};
@@ -231,7 +231,7 @@ pub(super) fn sql(condition: &Condition) -> (&'static str, String) {
     ("text", test)
 }
 
-pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Html {
     let (variables, form) = (&offer.variables, checked.form);
     let date = |name, label| checked.text(&Field { name, label, kind: "date", ..Field::default() });
     html! {
@@ -287,7 +287,7 @@ pub(super) fn is_count_of(count: &str, selection: &str) -> bool {
 }
 
 /// A selection in words, or its source if the builder could not have written it.
-pub(crate) fn describe(look: &Look, text: &str) -> Markup {
+pub(crate) fn describe(look: &Look, text: &str) -> Html {
     let source = html! { pre .said { (text) } };
     let Some(selection) = Selection::parse(text) else { return source };
     let Some(criteria) = selection.criteria(look) else { return source };
@@ -396,7 +396,7 @@ pub(super) mod tests {
         let (words, _) = page.split_once("<details").unwrap();
         assert!(words.contains("B20") && !words.contains("E11") && !words.contains("SELECT"));
         let widened = text.replace(" WHERE ", " WHERE 1 OR ");
-        assert!(describe(&Look::default(), &widened).0.starts_with("<pre"));
+        assert!(describe(&Look::default(), &widened).into_string().starts_with("<pre"));
         let count = format!("{COUNT_ONLY}{}", text.replace("1. ", "First. "));
         assert!(is_count_of(&count, &text) && !is_count_of(&count, &other));
     }

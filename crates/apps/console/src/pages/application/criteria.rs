@@ -1,7 +1,7 @@
 //! Inclusion and exclusion criteria, which cohorts and queries share.
 
 use chrono::NaiveDate;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_jobs::{Bound, Condition};
 use medveil_words::Text;
 
@@ -115,7 +115,7 @@ pub(super) fn fields(
     variables: &Variables,
     checked: &Checked<'_>,
     is_query: bool,
-) -> Markup {
+) -> Html {
     let is_used = |row: &usize| {
         let [_, variable, _, value] = names(*row);
         [variable, value].iter().any(|name| !checked.form.get(name).is_empty())
@@ -156,7 +156,7 @@ pub(super) fn select(
     name: &str,
     label: &str,
     choices: &[Choice],
-) -> Markup {
+) -> Html {
     let choices = choices.iter().map(|&(value, text)| (value.into(), look.text(&text).into()));
     checked.select(&Field { name, label, ..Field::default() }, choices)
 }

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     RequestId,
     action::RequestCancel,
@@ -80,7 +80,7 @@ pub(super) async fn close(
 }
 
 /// The hospitals' answers so far. Empty if the request is not a count.
-pub(crate) async fn results(visit: &Visit, request: &str) -> Result<Markup, Fault> {
+pub(crate) async fn results(visit: &Visit, request: &str) -> Result<Html, Fault> {
     let Some(counts) = read(visit, request).await? else { return Ok(html! {}) };
     let status = visit.get::<Record<Request>>(format!("requests/{}", part(request))).await?;
     let is_open = matches!(status.value.status, RequestStatus::Pending | RequestStatus::Granted(_));

@@ -34,7 +34,7 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::get,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::offer::Offer;
 use crate::{
@@ -162,7 +162,7 @@ async fn page(visit: &Visit, offer: &Offer, checked: &Checked<'_>) -> Result<Res
     }))
 }
 
-fn full_form(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+fn full_form(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Html {
     let can_count = offer.answers.is_none() && offer.takes_selections && offer.has_variables();
     html! {
         form .application method="post" action=(offer.path()) enctype="multipart/form-data" {
@@ -196,7 +196,7 @@ fn full_form(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
     }
 }
 
-fn short_form(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+fn short_form(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Html {
     html! {
         @if !offer.terms().is_about_one_patient() {
             p .notice { (look.say(
@@ -227,7 +227,7 @@ fn short_form(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
     }
 }
 
-fn text_area(checked: &Checked<'_>, name: &str, label: &str) -> Markup {
+fn text_area(checked: &Checked<'_>, name: &str, label: &str) -> Html {
     html! {
         label .field.broad {
             (label) textarea name=(name) rows="5" { (checked.form.get(name)) }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::plan::{Knows, Plan};
 use medveil_ledger::{
@@ -85,7 +85,7 @@ impl<'a> Outlook<'a> {
     }
 
     /// The conditions that depend on the data, and so are checked only after approval.
-    pub(super) fn conditions(&self, look: &Look, offer: &Offer, has_criteria: bool) -> Markup {
+    pub(super) fn conditions(&self, look: &Look, offer: &Offer, has_criteria: bool) -> Html {
         let privacy = self.plan.as_ref().and_then(|plan| plan.privacy.as_ref());
         let is_needed = |it: &&Variable| {
             self.columns.has(it) && privacy.is_some_and(|privacy| privacy.needs(&it.name, kind(it)))

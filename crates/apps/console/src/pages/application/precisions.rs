@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::needs::{Calendar, Precision};
 use medveil_protocol::Variable;
@@ -87,7 +87,7 @@ impl Precisions {
         fits
     }
 
-    pub(super) fn describe(&self, look: &Look, calendar: Option<Calendar>) -> Markup {
+    pub(super) fn describe(&self, look: &Look, calendar: Option<Calendar>) -> Html {
         let dates = calendar.map(|it| (calendar_title(look).to_owned(), label(look, it.name())));
         let variables = self.0.iter().map(|(name, need)| match need {
             Need::Setting(setting) => (title(look, name), label(look, setting)),
@@ -123,7 +123,7 @@ pub(super) fn fields(
     variables: &Variables,
     calendars: &[Calendar],
     checked: &Checked<'_>,
-) -> Markup {
+) -> Html {
     let settings = Vec::from_iter(calendars.iter().map(|calendar| calendar.name()));
     let mut all = vec![(CALENDAR.to_owned(), calendar_title(look).to_owned(), &settings[..])];
     for variable in variables.0.iter().filter(|variable| !is_field(variable)) {

@@ -1,6 +1,6 @@
 //! The fields of a statistical query. A script hides those that the chosen analysis does not use.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_words::Text;
 
 use super::{
@@ -13,7 +13,7 @@ use crate::{
     visit::Look,
 };
 
-pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Html {
     let is_offered = |(name, ..): &Choice| {
         *name == "custom" || offer.has_variables() && (*name == "summary" || !offer.needs_noise())
     };
@@ -48,7 +48,7 @@ pub(super) fn method(look: &Look, analysis: &str) -> String {
     look.text(&name).to_owned()
 }
 
-fn variable_fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+fn variable_fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Html {
     let one = |name, en, zh| offer.variables.select(look, checked, name, look.say(en, zh));
     let many = |name, en, zh| offer.variables.checks(look, checked, name, look.say(en, zh));
     let line = |name, label, about| checked.text(&Field { name, label, about, ..Field::default() });
@@ -88,7 +88,7 @@ fn variable_fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup 
     }
 }
 
-fn group(look: &Look, offer: &Offer, checked: &Checked<'_>, name: &str, label: &str) -> Markup {
+fn group(look: &Look, offer: &Offer, checked: &Checked<'_>, name: &str, label: &str) -> Html {
     html! {
         div .fields {
             (offer.variables.select(look, checked, name, label))

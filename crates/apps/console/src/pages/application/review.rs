@@ -3,7 +3,7 @@
 //! Both steps return `None` if the form has errors.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Action, Digest, ObjectRef, RequestId,
     action::{JobSubmit, RequestCancel, RequestSubmit},
@@ -134,7 +134,7 @@ async fn cohort(
     ask: &mut Ask,
     selection: &Selection,
     draft: Option<&str>,
-) -> Result<Option<Markup>, Fault> {
+) -> Result<Option<Html>, Fault> {
     let is_count = draft.is_none();
     let prefix = if is_count { cohort::COUNT_ONLY } else { "" };
     let text =
@@ -159,7 +159,7 @@ async fn cohort(
 }
 
 /// Stores a selection, makes it the request's query, and describes it.
-async fn bind(visit: &Visit, ask: &mut Ask, selection: &str) -> Result<Markup, Fault> {
+async fn bind(visit: &Visit, ask: &mut Ask, selection: &str) -> Result<Html, Fault> {
     let document = Document::new(DocumentKind::Selection, selection.as_bytes());
     let document = document.map_err(|error| documents::invalid(visit, error))?;
     ask.query = documents::store(visit, &document).await?;
@@ -167,7 +167,7 @@ async fn bind(visit: &Visit, ask: &mut Ask, selection: &str) -> Result<Markup, F
     Ok(html! { h3 { (visit.say("Cohort", "研究队列")) } (summary) })
 }
 
-fn study_summary(look: &Look, form: &Form) -> Markup {
+fn study_summary(look: &Look, form: &Form) -> Html {
     let files = Vec::from_iter(draft::uploads(form).iter().map(|file| file.name)).join(", ");
     let fact = |en, zh, text: &str| (look.say(en, zh).to_owned(), html! { bdi { (text) } });
     html! {
@@ -180,7 +180,7 @@ fn study_summary(look: &Look, form: &Form) -> Markup {
     }
 }
 
-fn summary(look: &Look, offer: &Offer, actor: &Actor, ask: &Ask) -> Markup {
+fn summary(look: &Look, offer: &Offer, actor: &Actor, ask: &Ask) -> Html {
     let fact = |en, zh, values: Vec<String>| {
         let text = values.join(look.say("; ", "、"));
         (!text.is_empty()).then(|| (look.say(en, zh).to_owned(), html! { bdi { (text) } }))
@@ -202,7 +202,7 @@ fn summary(look: &Look, offer: &Offer, actor: &Actor, ask: &Ask) -> Markup {
 }
 
 /// Predicts the ledger's decision, assuming that the committee approves.
-async fn forecast(visit: &Visit, offer: &Offer, actor: &Actor, ask: &Ask) -> Result<Markup, Fault> {
+async fn forecast(visit: &Visit, offer: &Offer, actor: &Actor, ask: &Ask) -> Result<Html, Fault> {
     let look = &**visit;
     if ask.subject != Subject::Cohort {
         return Ok(html! { p .note { (look.say(

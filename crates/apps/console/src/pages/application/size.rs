@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     OrganisationId,
     state::request::{Ask, Request, RequestStatus},
@@ -33,7 +33,7 @@ const MAX_SEARCHED: usize = 20;
 const MARGIN: u64 = 20;
 
 /// The size and release conditions of a pending application, for those who may read it.
-pub(crate) async fn before_approval(visit: &Visit, id: &str, request: &Request) -> Markup {
+pub(crate) async fn before_approval(visit: &Visit, id: &str, request: &Request) -> Html {
     let ask = &request.ask;
     if request.status != RequestStatus::Pending || !DocumentKind::Selection.matches(ask.query) {
         return html! {};
@@ -61,7 +61,7 @@ pub(super) async fn notice(
     ask: &Ask,
     selection: &str,
     draft: Option<&str>,
-) -> Markup {
+) -> Html {
     let counts = timeout(TIMEOUT, Box::pin(latest(visit, applicant, ask, selection))).await;
     let (look, minimum) = (&**visit, u64::from(offer.terms().min_cohort));
     let Ok(Some(counts)) = counts else {

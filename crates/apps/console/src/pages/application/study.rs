@@ -1,6 +1,6 @@
 //! The study's title, aim, investigator and documents.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{terms::ExportRule, vocabulary::Condition};
 use medveil_protocol::{Application, Attachment, build, document::Document};
 use medveil_words::words;
@@ -27,7 +27,7 @@ pub(super) fn papers(look: &Look, offer: &Offer) -> Vec<(&'static str, &'static 
     papers
 }
 
-pub(super) fn fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+pub(super) fn fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Html {
     let line = |name, label, about| checked.text(&Field { name, label, about, ..Field::default() });
     let others = ("other", look.say("Protocol and other documents", "研究方案及其他附件"));
     let limit =

@@ -1,6 +1,6 @@
 //! The part of an application that the ledger decides: purposes, datasets, classes, undertakings.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Digest,
     bounded::BoundedSet,
@@ -76,7 +76,7 @@ fn subject(look: &Look, terms: &Terms, checked: &mut Checked<'_>) -> Option<Subj
     checked.need("patient", patient, wrong).map(|patient| Subject::Patient { patient, salt })
 }
 
-pub(super) fn fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+pub(super) fn fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Html {
     let (terms, form) = (offer.terms(), checked.form);
     let is_filled = form.has(FILLED) || form.has(draft::MARK);
     let choice = |field: &str, value: &str, label: String, default: bool| {
@@ -109,7 +109,7 @@ pub(super) fn fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Marku
         @if !undertakings(terms).is_empty() {
             (tick("accept", look.say("I accept these terms", "我承诺遵守以上条款")))
         }
-        details open[["class", "epsilon"].iter().any(|it| !checked.fault(it).0.is_empty())] {
+        details open[["class", "epsilon"].iter().any(|it| !parts::is_empty(&checked.fault(it)))] {
             summary { (look.say("Advanced options", "高级选项")) }
             (checked.checks("class", look.say("Data classes", "数据类别"), classes))
             @if terms.epsilon.per_request > 0 && (offer.answers.is_none() || offer.needs_noise()) {
@@ -127,7 +127,7 @@ pub(super) fn fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Marku
     }
 }
 
-fn patient_fields(look: &Look, terms: &Terms, checked: &Checked<'_>) -> Markup {
+fn patient_fields(look: &Look, terms: &Terms, checked: &Checked<'_>) -> Html {
     let line = |name, label, about| checked.text(&Field { name, label, about, ..Field::default() });
     html! {
         (line(
@@ -143,7 +143,7 @@ fn patient_fields(look: &Look, terms: &Terms, checked: &Checked<'_>) -> Markup {
     }
 }
 
-fn obligations(look: &Look, terms: &Terms) -> Markup {
+fn obligations(look: &Look, terms: &Terms) -> Html {
     let [access, destroy] = [terms.term.access_ms, terms.term.destroy_ms];
     let (access, destroy) = (parts::span(look, access), parts::span(look, destroy));
     html! {

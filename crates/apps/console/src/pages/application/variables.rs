@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::{action::Change, plan::Plan};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_ledger::{terms::Terms, vocabulary::DataClass};
@@ -53,7 +53,7 @@ impl Variables {
         Self(offered, withheld.iter().map(key).collect())
     }
 
-    pub(super) fn unavailable(&self, look: &Look) -> Markup {
+    pub(super) fn unavailable(&self, look: &Look) -> Html {
         html! {
             @if !self.1.is_empty() {
                 p .notice.name {
@@ -104,7 +104,7 @@ impl Variables {
         checked: &Checked<'_>,
         name: &str,
         label: &str,
-    ) -> Markup {
+    ) -> Html {
         let none = (String::new(), "–".to_owned());
         let choices = [none].into_iter().chain(self.choices(look));
         checked.select(&Field { name, label, ..Field::default() }, choices)
@@ -116,7 +116,7 @@ impl Variables {
         checked: &Checked<'_>,
         name: &str,
         legend: &str,
-    ) -> Markup {
+    ) -> Html {
         let chosen = BTreeSet::from_iter(checked.form.all(name));
         let choices = self.choices(look).map(|(key, text)| {
             let is_chosen = chosen.contains(key.as_str());
@@ -152,7 +152,7 @@ pub(super) fn removes(plan: &Plan, variable: &Variable) -> bool {
 }
 
 /// Explains an empty list.
-pub(super) fn missing(look: &Look) -> Markup {
+pub(super) fn missing(look: &Look) -> Html {
     html! { p .notice { (look.say(
         "The catalogue lists no variables that these datasets share. Select fewer datasets and \
          save the draft, or ask the owners to describe their data.",

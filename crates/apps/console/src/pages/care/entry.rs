@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use chrono::NaiveDate;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::care::{CareDetail, CareEntry, CareSection, CareStanding, DetailRole};
 
 use crate::{
@@ -31,7 +31,7 @@ pub(super) fn grouped<'a, K: Ord>(
     groups
 }
 
-pub(super) fn whole(look: &Look, entry: &CareEntry, today: NaiveDate) -> Markup {
+pub(super) fn whole(look: &Look, entry: &CareEntry, today: NaiveDate) -> Html {
     html! {
         div .care-entry {
             (headline(look, entry))
@@ -42,7 +42,7 @@ pub(super) fn whole(look: &Look, entry: &CareEntry, today: NaiveDate) -> Markup 
 }
 
 /// The name, the value and the states.
-pub(super) fn headline(look: &Look, entry: &CareEntry) -> Markup {
+pub(super) fn headline(look: &Look, entry: &CareEntry) -> Html {
     let code = entry.code.as_ref().filter(|code| **code != entry.title);
     html! {
         strong { bdi { (entry.title_in(look.language)) } }
@@ -55,7 +55,7 @@ pub(super) fn headline(look: &Look, entry: &CareEntry) -> Markup {
 }
 
 /// The value with its unit, its reference range, and the marks of the entry.
-pub(super) fn value(look: &Look, entry: &CareEntry) -> Markup {
+pub(super) fn value(look: &Look, entry: &CareEntry) -> Html {
     let tone = match entry.standing {
         CareStanding::Negated | CareStanding::Void => Tone::Bad,
         _ if entry.states.iter().any(|state| state == "preliminary") => Tone::Waiting,
@@ -82,7 +82,7 @@ pub(super) fn value(look: &Look, entry: &CareEntry) -> Markup {
 }
 
 /// Warnings and details. Minor ones, and what has no clinical wording, can be opened.
-pub(super) fn body(look: &Look, entry: &CareEntry) -> Markup {
+pub(super) fn body(look: &Look, entry: &CareEntry) -> Html {
     let all = |role| html! { @for one in entry.details_with(role) { (detail(look, one)) } };
     let term = entry.details_with(DetailRole::Source).find(|it| it.label.ends_with(".display"));
     let has = |role| entry.details_with(role).next().is_some();
@@ -118,7 +118,7 @@ pub(super) fn body(look: &Look, entry: &CareEntry) -> Markup {
     }
 }
 
-fn detail(look: &Look, detail: &CareDetail) -> Markup {
+fn detail(look: &Look, detail: &CareDetail) -> Html {
     let is_text = matches!(detail.role, DetailRole::Narrative | DetailRole::Source);
     html! {
         p .care-detail.care-text[is_text] {
@@ -137,7 +137,7 @@ fn age(entry: &CareEntry, today: NaiveDate) -> Option<i64> {
 }
 
 /// The time of an entry, and how long ago that was.
-pub(super) fn dated(look: &Look, entry: &CareEntry, today: NaiveDate) -> Markup {
+pub(super) fn dated(look: &Look, entry: &CareEntry, today: NaiveDate) -> Html {
     let when = entry
         .when
         .clone()

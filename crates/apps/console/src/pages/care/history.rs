@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use axum::response::Response;
 use chrono::{DateTime, NaiveDate};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::vocabulary::Purpose;
 use medveil_protocol::care::{CareEntry, CareSection, CareStanding, CareView, DetailRole};
 
@@ -57,7 +57,7 @@ pub(super) fn page(visit: &Visit, names: &Names, view: &CareView) -> Response {
     })
 }
 
-fn heading(look: &Look, names: &Names, view: &CareView) -> Markup {
+fn heading(look: &Look, names: &Names, view: &CareView) -> Html {
     let patient = &view.patient;
     let age = patient.age.map(|age| format!("{age}{}", look.say(" years", " 岁")));
     let born =
@@ -72,7 +72,7 @@ fn heading(look: &Look, names: &Names, view: &CareView) -> Markup {
         Purpose::Referral => look.say("Name not shared", "姓名未共享"),
         _ => look.say("Identity hidden", "患者身份已隐藏"),
     };
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     html! {
         p .kicker { (words::purpose(look, view.purpose.name())) }
         h1 { bdi { (patient.name.as_deref().unwrap_or(unnamed)) } }
@@ -86,7 +86,7 @@ fn heading(look: &Look, names: &Names, view: &CareView) -> Markup {
 }
 
 /// What the page lacks, so that nobody takes it for the whole record.
-fn gaps(look: &Look, view: &CareView) -> Markup {
+fn gaps(look: &Look, view: &CareView) -> Html {
     let withheld = view.withheld.iter().map(|class| phrases::class(look, *class));
     html! {
         @if view.outdated {
@@ -116,7 +116,7 @@ fn gaps(look: &Look, view: &CareView) -> Markup {
 }
 
 /// Why a section is empty, or may lack entries.
-fn absence(look: &Look, view: &CareView, section: CareSection) -> Markup {
+fn absence(look: &Look, view: &CareView, section: CareSection) -> Html {
     let is_withheld = section.class().is_some_and(|class| view.withheld.contains(&class));
     html! {
         @let is_empty = view.facts().all(|entry| entry.section != section);
@@ -136,11 +136,11 @@ fn absence(look: &Look, view: &CareView, section: CareSection) -> Markup {
     }
 }
 
-fn caveat(look: &Look, view: &CareView) -> Markup {
+fn caveat(look: &Look, view: &CareView) -> Html {
     html! { @if let Some(caveat) = view.caveat() { p .care-warning { (look.text(&caveat)) } } }
 }
 
-fn alerts(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
+fn alerts(look: &Look, view: &CareView, today: NaiveDate) -> Html {
     let alerts = Vec::from_iter(view.entries.iter().filter(|entry| entry.alert));
     html! {
         @if !alerts.is_empty() {
@@ -154,7 +154,7 @@ fn alerts(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
 }
 
 /// The allergies, diagnoses or drugs, with those that apply now apart from the others.
-fn overview(look: &Look, view: &CareView, section: CareSection, today: NaiveDate) -> Markup {
+fn overview(look: &Look, view: &CareView, section: CareSection, today: NaiveDate) -> Html {
     let mut groups = BTreeMap::<CareStanding, Vec<&CareEntry>>::new();
     for entry in view.entries.iter().filter(|entry| entry.section == section) {
         groups.entry(entry.standing).or_default().push(entry);
@@ -176,7 +176,7 @@ fn overview(look: &Look, view: &CareView, section: CareSection, today: NaiveDate
 }
 
 /// Each name once, as it was last recorded, with its earlier records folded away.
-fn by_name(look: &Look, entries: &[&CareEntry], today: NaiveDate) -> Markup {
+fn by_name(look: &Look, entries: &[&CareEntry], today: NaiveDate) -> Html {
     // An earlier record may have the worse reaction, or be a second order that also runs.
     let stays_open = |entry: &CareEntry| match entry.section {
         CareSection::Allergies => true,
@@ -207,7 +207,7 @@ fn by_name(look: &Look, entries: &[&CareEntry], today: NaiveDate) -> Markup {
     }
 }
 
-fn list(look: &Look, entries: &[&CareEntry], today: NaiveDate) -> Markup {
+fn list(look: &Look, entries: &[&CareEntry], today: NaiveDate) -> Html {
     html! { ul .care-list { @for entry in entries { li { (entry::whole(look, entry, today)) } } } }
 }
 
@@ -219,7 +219,7 @@ fn has_findings(entry: &CareEntry) -> bool {
 }
 
 /// Notes and reports. All are listed by name, since each may save a repeated examination.
-fn reports(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
+fn reports(look: &Look, view: &CareView, today: NaiveDate) -> Html {
     let reports = view.entries.iter().filter(|entry| has_findings(entry));
     html! {
         section {
@@ -242,7 +242,7 @@ fn reports(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
 }
 
 /// Visits, procedures and other records by day, with the names of what else was recorded then.
-fn timeline(look: &Look, view: &CareView) -> Markup {
+fn timeline(look: &Look, view: &CareView) -> Html {
     let valid = view.facts().filter(|entry| entry.standing != CareStanding::Void);
     let mut days = entry::grouped(valid, |entry| entry.date.as_ref().or(entry.when.as_ref()));
     days.retain(|entries| entries.iter().any(|entry| is_event(entry)));
@@ -267,7 +267,7 @@ fn is_event(entry: &CareEntry) -> bool {
     entry.section > CareSection::Results && !entry.alert && !has_findings(entry)
 }
 
-fn day(look: &Look, entries: &[&CareEntry]) -> Markup {
+fn day(look: &Look, entries: &[&CareEntry]) -> Html {
     let date = entries[0].date.as_deref().or(entries[0].when.as_deref());
     let mut events = Vec::from_iter(entries.iter().rev().filter(|entry| is_event(entry)));
     events.sort_by_key(|entry| entry.section);
@@ -303,7 +303,7 @@ fn day(look: &Look, entries: &[&CareEntry]) -> Markup {
 }
 
 /// What the source has cancelled, replaced or entered in error.
-fn withdrawn(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
+fn withdrawn(look: &Look, view: &CareView, today: NaiveDate) -> Html {
     let void = Vec::from_iter(view.entries.iter().filter(|it| it.standing == CareStanding::Void));
     html! {
         @if !void.is_empty() {

@@ -16,7 +16,7 @@ mod tables;
 use std::collections::BTreeSet;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{
     Event, List, build,
     care::{CareView, Referral, ReferralCode},
@@ -76,7 +76,7 @@ async fn explain(visit: &Visit, fault: Fault) -> Result<Response, Fault> {
     page(visit, problem.status, notice).await
 }
 
-async fn page(visit: &Visit, status: u16, notice: Markup) -> Result<Response, Fault> {
+async fn page(visit: &Visit, status: u16, notice: Html) -> Result<Response, Fault> {
     let actor = Actor::for_action(visit, "access.request").await?;
     let (look, viewer) = (&**visit, parts::text(actor.accounts.first()));
     let path = format!("events?about=account/{viewer}&kind=care.opened&limit=500");

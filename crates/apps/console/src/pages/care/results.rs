@@ -1,7 +1,7 @@
 //! The latest result of each test, with its age and trend. A recent one need not be repeated.
 
 use chrono::NaiveDate;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::care::{CareEntry, CareSection, CareStanding, CareView, DetailRole};
 
 use super::entry;
@@ -11,7 +11,7 @@ use crate::visit::Look;
 const TREND: usize = 8;
 
 /// A card for each test. The newest come first, and within a day the abnormal ones.
-pub(super) fn list(look: &Look, view: &CareView, today: NaiveDate) -> Markup {
+pub(super) fn list(look: &Look, view: &CareView, today: NaiveDate) -> Html {
     let results = view.entries.iter().filter(|entry| entry.section == CareSection::Results);
     // An older source does not tell the series.
     let mut tests = entry::grouped(results, |it| it.series.ok_or((&it.title, &it.unit, &it.code)));
@@ -26,7 +26,7 @@ fn is_abnormal(results: &[&CareEntry]) -> bool {
 }
 
 /// The latest valid result leads. Whatever may be newer follows it, and the rest is folded.
-fn card(look: &Look, results: &[&CareEntry], today: NaiveDate) -> Markup {
+fn card(look: &Look, results: &[&CareEntry], today: NaiveDate) -> Html {
     let lead = results.iter().position(|entry| entry.latest).unwrap_or(0);
     let (rivals, earlier): (Vec<&CareEntry>, Vec<_>) =
         results[lead + 1..].iter().partition(|entry| {
@@ -75,7 +75,7 @@ fn is_valid(result: &CareEntry) -> bool {
 }
 
 /// A line through the latest numbers.
-fn trend(latest: &CareEntry, earlier: &[&CareEntry]) -> Markup {
+fn trend(latest: &CareEntry, earlier: &[&CareEntry]) -> Html {
     let point = |entry: &CareEntry| {
         let number = entry.value.as_ref()?.parse::<f64>().ok().filter(|number| number.is_finite());
         Some((entry.sort_seconds? as f64, number.filter(|_| entry.unit == latest.unit)?))

@@ -1,7 +1,7 @@
 //! The referral code that a patient shows or takes along on paper.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::vocabulary::Purpose;
 use medveil_protocol::care::{ReferralRequest, ReferralSlip};
 
@@ -32,7 +32,7 @@ pub(in crate::pages) async fn page(
     visit: &Visit,
     request: &ReferralRequest,
     saved: &str,
-    back: Markup,
+    back: Html,
 ) -> Result<Response, Fault> {
     let look = &**visit;
     let title = match request.purpose {
@@ -51,7 +51,7 @@ pub(in crate::pages) async fn page(
         slip => slip?,
     };
     let (names, code) = (Names::of(visit).await?, slip.code.expose_secret());
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     let hospital = names.say(look, slip.recipient.as_str());
     let classes = slip.classes.iter().map(|class| phrases::class(look, *class));
     Ok(visit.page(title).body(html! {

@@ -1,6 +1,6 @@
 //! The source's tables, under their own names and headers.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::care::{CareEntry, CareTable, CareView};
 
 use crate::{parts, visit::Look};
@@ -9,7 +9,7 @@ use crate::{parts, visit::Look};
 const LONGEST_UNBROKEN: usize = 26;
 
 /// A link to each table, so that a short one is not overlooked behind a long one.
-pub(super) fn contents(look: &Look, view: &CareView) -> Markup {
+pub(super) fn contents(look: &Look, view: &CareView) -> Html {
     html! {
         @if !view.tables.is_empty() {
             p .notice {
@@ -24,7 +24,7 @@ pub(super) fn contents(look: &Look, view: &CareView) -> Markup {
 }
 
 /// Every row of every table. None is folded away, since nobody knows which of them matters.
-pub(super) fn all(look: &Look, view: &CareView) -> Markup {
+pub(super) fn all(look: &Look, view: &CareView) -> Html {
     html! {
         @if !view.tables.is_empty() {
             section .care-tables {
@@ -41,16 +41,16 @@ pub(super) fn all(look: &Look, view: &CareView) -> Markup {
     }
 }
 
-fn title(look: &Look, view: &CareView, number: usize, table: &CareTable) -> Markup {
+fn title(look: &Look, view: &CareView, number: usize, table: &CareTable) -> Html {
     html! { bdi { (table.title(view.rows(number).count()).into_language(look.language)) } }
 }
 
-fn grid(look: &Look, view: &CareView, number: usize, table: &CareTable) -> Markup {
+fn grid(look: &Look, view: &CareView, number: usize, table: &CareTable) -> Html {
     let columns = Vec::from_iter(table.columns.iter().map(|header| (header.as_str(), false)));
     parts::table(look, &table.name, &columns, view.rows(number).map(|row| cells(look, row)))
 }
 
-fn cells(look: &Look, row: &CareEntry) -> Vec<Markup> {
+fn cells(look: &Look, row: &CareEntry) -> Vec<Html> {
     let cells = row.details.iter().map(|cell| cell.value_in(look.language));
     let cells = cells.map(|cell| {
         html! { bdi .care-long[cell.chars().count() > LONGEST_UNBROKEN] { (cell) } }

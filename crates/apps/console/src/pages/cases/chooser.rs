@@ -1,7 +1,7 @@
 //! The first steps of a report: what happened, and to which object.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_incidents::Emergency;
 use medveil_protocol::{List, Record, StaffAccount};
 use serde::de::IgnoredAny;
@@ -16,7 +16,7 @@ use crate::{
     words,
 };
 
-pub(in crate::pages) fn entry_points(look: &Look) -> Markup {
+pub(in crate::pages) fn entry_points(look: &Look) -> Html {
     let about = |emergency| match emergency {
         Emergency::StolenKey => {
             look.say("Someone else may have a key.", "密钥丢失或可能已被他人获取。")
@@ -56,7 +56,7 @@ pub(super) async fn choose(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-async fn objects(visit: &Visit, emergency: Emergency, list: &str) -> Result<Markup, Fault> {
+async fn objects(visit: &Visit, emergency: Emergency, list: &str) -> Result<Html, Fault> {
     let cursor = parts::text(visit.parameter("cursor").map(|at| format!("&cursor={}", part(at))));
     let list = visit.get::<List<Record<IgnoredAny>>>(format!("{list}?limit=50{cursor}")).await?;
     let kind = emergency.about().name();
@@ -72,7 +72,7 @@ async fn objects(visit: &Visit, emergency: Emergency, list: &str) -> Result<Mark
 }
 
 /// The staff of the visitor's organisation. Regulators can choose another one.
-async fn accounts(visit: &Visit, actor: &Actor) -> Result<Markup, Fault> {
+async fn accounts(visit: &Visit, actor: &Actor) -> Result<Html, Fault> {
     let chosen = visit.parameter("organisation").unwrap_or(actor.organisation.as_str());
     let list =
         visit.get::<List<StaffAccount>>(format!("staff?organisation={}", part(chosen))).await?;

@@ -1,7 +1,7 @@
 //! The downloads of a case: draft notices, the patient list, the report and the statements.
 
 use axum::{extract::Path, http::HeaderMap, response::Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_incidents::{Addressee, Impact, Notice, Remedy};
 use medveil_protocol::CaseRevision;
 use medveil_response::PatientList;
@@ -31,7 +31,7 @@ impl Stored {
     }
 }
 
-pub(super) fn notices(look: &Look, stored: &Stored, plan: &Plan, findings: &Findings) -> Markup {
+pub(super) fn notices(look: &Look, stored: &Stored, plan: &Plan, findings: &Findings) -> Html {
     let columns = [
         (look.say("Draft", "通知草稿"), false),
         (look.say("Concerns", "涉及机构"), false),
@@ -81,7 +81,7 @@ pub(super) fn notices(look: &Look, stored: &Stored, plan: &Plan, findings: &Find
     }
 }
 
-pub(super) fn report(look: &Look, stored: &Stored, plan: &Plan) -> Markup {
+pub(super) fn report(look: &Look, stored: &Stored, plan: &Plan) -> Html {
     let statements = html! {
         p .links {
             @for (name, _) in stored.revisions() { a href=(stored.download(&name)) { (name) } }

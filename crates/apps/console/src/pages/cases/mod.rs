@@ -8,7 +8,7 @@ mod statement;
 mod steps;
 
 use axum::{Router, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_incidents::{Case, Emergency};
 use medveil_ledger::{ObjectKind, ObjectRef};
 use medveil_protocol::{CaseFile, List};
@@ -68,7 +68,7 @@ impl Stored {
 }
 
 /// The link that reports an emergency about an object, if its kind can have one.
-pub(super) fn report_link(look: &Look, object: ObjectRef) -> Markup {
+pub(super) fn report_link(look: &Look, object: ObjectRef) -> Html {
     html! {
         @if let Some(emergency) = emergency_of(object.kind) {
             a href=(statement_path(object)) { (report_label(look, emergency)) }

@@ -1,7 +1,7 @@
 //! The page of a case: containment, affected patients, deadlines, notices and the report.
 
 use axum::{extract::Path, http::HeaderMap, response::Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_incidents::{Case, Impact, Remedy};
 use medveil_protocol::internal::now_ms;
 
@@ -54,7 +54,7 @@ pub(super) async fn show(
     }))
 }
 
-fn affected(look: &Look, affected: &Impact) -> Markup {
+fn affected(look: &Look, affected: &Impact) -> Html {
     if affected.is_nothing() {
         let text = look
             .say("The audit log shows no access to patient data.", "未发现访问患者数据的记录。");
@@ -101,7 +101,7 @@ fn affected(look: &Look, affected: &Impact) -> Markup {
     }
 }
 
-fn deadlines(look: &Look, case: &Case, affected: &Impact) -> Markup {
+fn deadlines(look: &Look, case: &Case, affected: &Impact) -> Html {
     let columns = [
         (look.say("Notify", "通知对象"), false),
         (look.say("When", "时限"), false),

@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use chrono::NaiveDateTime;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_incidents::{Case, Emergency, Holder, Law};
 use medveil_ledger::{Digest, ObjectRef, state::incident::Incident};
 use medveil_protocol::{CaseFile, CaseRevision, Record, build, internal::now_ms};
@@ -177,7 +177,7 @@ fn page(visit: &Visit, draft: &Draft, checked: &Checked<'_>) -> Response {
     })
 }
 
-fn times(look: &Look, case: &Case, checked: &Checked<'_>) -> Markup {
+fn times(look: &Look, case: &Case, checked: &Checked<'_>) -> Html {
     let field = |name, label| Field { name, label, kind: "datetime-local", ..Field::default() };
     html! {
         input type="hidden" name="zone" data-zone-offset;
@@ -199,7 +199,7 @@ fn times(look: &Look, case: &Case, checked: &Checked<'_>) -> Markup {
     }
 }
 
-fn leak(look: &Look, draft: &Draft, checked: &Checked<'_>) -> Markup {
+fn leak(look: &Look, draft: &Draft, checked: &Checked<'_>) -> Html {
     let holders = [
         (Holder::Recipient, look.say("The recipient's", "接收方的副本")),
         (Holder::Owner, look.say("The data owner's", "数据方的副本")),

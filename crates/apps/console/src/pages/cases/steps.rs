@@ -5,7 +5,7 @@ use axum::{
     http::{HeaderMap, header},
     response::Response,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_incidents::{Progress, Remedy, Step};
 use medveil_ledger::{
     AccountId, Action,
@@ -50,7 +50,7 @@ pub(super) fn checklist(
     stored: &Stored,
     plan: &Plan,
     is_shown: impl Fn(Remedy) -> bool,
-) -> Markup {
+) -> Html {
     html! {
         ol .checklist {
             @for step in plan.steps.iter().filter(|step| is_shown(step.remedy)) {
@@ -70,7 +70,7 @@ pub(super) fn checklist(
     }
 }
 
-fn state(look: &Look, progress: Progress) -> Markup {
+fn state(look: &Look, progress: Progress) -> Html {
     match progress {
         Progress::Done | Progress::Before => parts::mark(Tone::Good, look.say("done", "已完成")),
         Progress::Would => parts::mark(Tone::Bad, look.say("your turn", "待您处理")),
@@ -113,7 +113,7 @@ fn remark(look: &Look, step: &Step) -> String {
     text.to_owned()
 }
 
-fn control(look: &Look, stored: &Stored, step: &Step) -> Markup {
+fn control(look: &Look, stored: &Stored, step: &Step) -> Html {
     let (sign, key) = (format!("{}/sign", stored.path()), key(step));
     html! {
         @if step.remedy == Remedy::ReplaceKeys && !step.progress.is_done() {
@@ -198,7 +198,7 @@ async fn ask(
     stored: &Stored,
     step: &Step,
     action: Action,
-    more: Markup,
+    more: Html,
 ) -> Result<Response, Fault> {
     let signers = Actor::for_action(visit, action.spec().name).await?.accounts;
     let is_statement = matches!(step.remedy, Remedy::OpenIncident | Remedy::NoteCase);

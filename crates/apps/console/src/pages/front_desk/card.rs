@@ -2,7 +2,7 @@
 //! patient's. The clerk types what the card says, and the node tells only whether it agrees.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::front_desk::{CardCheck, CardMatch};
 
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The form that finds a patient, with what was typed.
-pub(super) fn search(look: &Look, form: &Form, is_main: bool) -> Markup {
+pub(super) fn search(look: &Look, form: &Form, is_main: bool) -> Html {
     html! {
         form .filters method="post" action="/front-desk" autocomplete="off" data-private {
             label {
@@ -32,7 +32,7 @@ pub(super) fn search(look: &Look, form: &Form, is_main: bool) -> Markup {
 }
 
 /// The fields by which a later form names the patient whose file is open.
-pub(super) fn opened(record: &str) -> Markup {
+pub(super) fn opened(record: &str) -> Html {
     html! {
         input type="hidden" name="record" value=(record);
         input type="hidden" name="opened" value="true";
@@ -48,7 +48,7 @@ pub(super) fn is_settled(card: CardCheck) -> bool {
 }
 
 /// The result of the check, above an open file.
-pub(super) fn notice(look: &Look, card: CardCheck) -> Markup {
+pub(super) fn notice(look: &Look, card: CardCheck) -> Html {
     let is_good = is_settled(card) && [card.name, card.birth_date].contains(&CardMatch::Same);
     let text = match (card.name, card.birth_date) {
         (CardMatch::Unavailable, CardMatch::Unavailable) => look.say(

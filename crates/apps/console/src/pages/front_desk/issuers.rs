@@ -1,7 +1,7 @@
 //! An administrator chooses the staff who may issue enrolment codes.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{AccountId, Digest, ObjectRef, role::Capacity};
 use medveil_protocol::{List, StaffAccount, front_desk::MAY_INVITE};
 
@@ -23,7 +23,7 @@ fn verb(look: &Look, allow: bool) -> &'static str {
     if allow { look.say("Allow", "授权") } else { look.say("Revoke", "取消授权") }
 }
 
-fn warning(look: &Look) -> Markup {
+fn warning(look: &Look) -> Html {
     html! { p { (look.say(
         "Anyone who issues a code could use it to act as the patient. Allow only staff who check \
          patients' ID.",

@@ -13,7 +13,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{
     build,
     front_desk::{PatientFile, PatientInvitation, PatientLookup},
@@ -94,7 +94,7 @@ async fn page(
     visit: &Visit,
     file: &PatientFile,
     checked: &Checked<'_>,
-    notice: Markup,
+    notice: Html,
 ) -> Result<Response, Fault> {
     let names = Names::of(visit).await?;
     let (look, record) = (&**visit, checked.form.get("record"));
@@ -114,7 +114,7 @@ async fn page(
     }))
 }
 
-fn other_numbers(look: &Look, file: &PatientFile) -> Markup {
+fn other_numbers(look: &Look, file: &PatientFile) -> Html {
     let others = file.choices.numbers.iter().skip(1).map(|number| number.record.as_str());
     html! {
         @if file.choices.numbers.len() > 1 {
@@ -132,7 +132,7 @@ fn other_numbers(look: &Look, file: &PatientFile) -> Markup {
 }
 
 /// The person's forms and online choices, each with what is left of it.
-fn decisions(look: &Look, names: &Names, file: &PatientFile) -> Markup {
+fn decisions(look: &Look, names: &Names, file: &PatientFile) -> Html {
     let standings = Standings::new(look, names, &file.choices, None);
     let (forms, online) = (file.choices.forms(), standings.other_online());
     html! {
@@ -149,7 +149,7 @@ fn decisions(look: &Look, names: &Names, file: &PatientFile) -> Markup {
     }
 }
 
-fn online_access(look: &Look, file: &PatientFile, record: &str) -> Markup {
+fn online_access(look: &Look, file: &PatientFile, record: &str) -> Html {
     html! {
         @if file.known == Some(false) {
             p .notice role="alert" { (look.say(

@@ -1,7 +1,7 @@
 //! Records a consent, objection or withdrawal that a patient signed on paper.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::vocabulary::{DataClass, Purpose};
 use medveil_protocol::{
     build,
@@ -26,7 +26,7 @@ const COMMON: [Purpose; 4] = [
     Purpose::MedicalEducation,
 ];
 
-pub(super) fn form(look: &Look, file: &PatientFile, checked: &Checked<'_>) -> Markup {
+pub(super) fn form(look: &Look, file: &PatientFile, checked: &Checked<'_>) -> Html {
     let today = chrono::Local::now().date_naive().to_string();
     let field = |name, en, zh| Field { name, label: look.say(en, zh), ..Field::default() };
     let decisions = [
@@ -60,7 +60,7 @@ pub(super) fn form(look: &Look, file: &PatientFile, checked: &Checked<'_>) -> Ma
     }
 }
 
-fn scope(look: &Look, checked: &Checked<'_>) -> Markup {
+fn scope(look: &Look, checked: &Checked<'_>) -> Html {
     let form = checked.form;
     let is_on = |field: &str, name: &str| form.all(field).any(|value| value == name);
     let purpose = |purpose: &Purpose| {
@@ -98,7 +98,7 @@ fn scope(look: &Look, checked: &Checked<'_>) -> Markup {
     }
 }
 
-fn toggle(checked: &Checked<'_>, name: &str, label: &str) -> Markup {
+fn toggle(checked: &Checked<'_>, name: &str, label: &str) -> Html {
     html! {
         label .check { input type="checkbox" name=(name) checked[checked.form.has(name)]; (label) }
         p { (checked.fault(name)) }
@@ -175,7 +175,7 @@ pub(super) async fn record(visit: Visit, form: Form) -> Result<Response, Fault> 
 }
 
 /// The warning that other decisions overrule a form that has just been recorded.
-pub(super) fn overruling(look: &Look, names: &Names, outcome: &PaperOutcome) -> Markup {
+pub(super) fn overruling(look: &Look, names: &Names, outcome: &PaperOutcome) -> Html {
     let Some(form) = &outcome.decision else { return html! {} };
     let standings = Standings::new(look, names, &outcome.file.choices, None);
     let standing = standings.of_form(form);

@@ -1,7 +1,7 @@
 //! Records a referral form that a patient signed on paper, and prints its code.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     OrganisationId,
     role::Role,
@@ -18,6 +18,7 @@ use crate::{
     fields::{Checked, Field},
     form::Form,
     pages::{care::slip, wallet::phrases::is_sensitive},
+    parts,
     visit::{Fault, Look, Visit},
     words,
 };
@@ -29,7 +30,7 @@ pub(super) fn form(
     names: &Names,
     own: Option<OrganisationId>,
     checked: &Checked<'_>,
-) -> Markup {
+) -> Html {
     let field = |name, en, zh| Field { name, label: look.say(en, zh), ..Field::default() };
     let hospitals = names.of_role(look, Role::Hospital);
     let hospitals = hospitals.filter(|(id, _)| own.is_none_or(|own| own.as_str() != *id));
@@ -119,14 +120,14 @@ pub(super) async fn issue(visit: Visit, form: Form) -> Result<Response, Fault> {
 }
 
 /// Explains why a recorded referral gets no code. `overruling` is empty if its form is in force.
-fn no_code(look: &Look, overruling: Markup) -> Markup {
+fn no_code(look: &Look, overruling: Html) -> Html {
     html! {
         p .notice role="alert" {
             strong { (look.say(
                 "The referral form is recorded, but no code can be issued. ",
                 "转诊单已录入，但无法生成转诊码。"
             )) }
-            @if overruling.0.is_empty() {
+            @if parts::is_empty(&overruling) {
                 (look.say(
                     "Ask the data steward: a refusal that may be this patient's is unresolved, or \
                      the contract needs an online consent or other types of data.",

@@ -1,7 +1,7 @@
 //! Undoes a slip: a form that was recorded by mistake, or a QR code that went to the wrong person.
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{build, choices::FiledForm, front_desk::FormUndo};
 
 use super::{card, lookup, page};
@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// The offer to undo a form under the number `record`.
-pub(super) fn offer_undo(look: &Look, record: &str, form: &FiledForm) -> Markup {
+pub(super) fn offer_undo(look: &Look, record: &str, form: &FiledForm) -> Html {
     html! {
         details {
             summary { (look.say("Recorded by mistake?", "录错了？")) }
@@ -51,7 +51,7 @@ pub(super) async fn undo(visit: Visit, form: Form) -> Result<Response, Fault> {
 }
 
 /// The offer to cancel the code of the patient with the number `record`.
-pub(super) fn offer_cancellation(look: &Look, record: &str) -> Markup {
+pub(super) fn offer_cancellation(look: &Look, record: &str) -> Html {
     html! {
         details .pages {
             summary { (look.say("QR code given to the wrong person?", "二维码发错人了？")) }

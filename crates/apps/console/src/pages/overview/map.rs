@@ -5,14 +5,14 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::OrganisationId;
 use medveil_protocol::{Activity, CountRange, DataFlow};
 
 use super::{Scope, count, title};
 use crate::{names::Names, visit::Look};
 
-pub(super) fn picture(look: &Look, scope: &Scope, names: &Names, flows: &[DataFlow]) -> Markup {
+pub(super) fn picture(look: &Look, scope: &Scope, names: &Names, flows: &[DataFlow]) -> Html {
     if flows.is_empty() {
         return html! { p .empty { (look.say("No data were shared.", "期间没有数据共享。")) } };
     }
@@ -134,7 +134,7 @@ impl Side {
         (rows - self.rows()) * ROW / 2 + row * ROW + lane
     }
 
-    fn list(&self, look: &Look, scope: &Scope, names: &Names) -> Markup {
+    fn list(&self, look: &Look, scope: &Scope, names: &Names) -> Html {
         html! {
             ul {
                 @for id in self.members.iter().map(OrganisationId::as_str) {

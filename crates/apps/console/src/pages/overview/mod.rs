@@ -6,7 +6,7 @@ mod months;
 
 use axum::{Router, response::Response, routing::get};
 use futures::future::try_join_all;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{OrganisationId, state::release::Release};
 use medveil_protocol::{Activity, Alert, CountRange, DataFlow, List, Overview, Record};
 
@@ -36,7 +36,7 @@ struct View {
     /// `None` if the visitor may not read alerts.
     alerts: Option<List<Alert>>,
     /// For the largest flows, the dataset of the newest release.
-    datasets: Vec<Option<Markup>>,
+    datasets: Vec<Option<Html>>,
 }
 
 async fn page(visit: Visit) -> Result<Response, Fault> {
@@ -64,7 +64,7 @@ async fn page(visit: Visit) -> Result<Response, Fault> {
 }
 
 /// The overview on the home page of a regulator or a hospital.
-pub(super) async fn summary(visit: &Visit) -> Markup {
+pub(super) async fn summary(visit: &Visit) -> Html {
     let load = async {
         View::load(visit, Scope { organisation: own_hospital(visit).await?, month: None }).await
     };
@@ -142,7 +142,7 @@ impl View {
         Ok(Self { scope, overview, names, alerts, datasets })
     }
 
-    fn form(&self, look: &Look) -> Markup {
+    fn form(&self, look: &Look) -> Html {
         let Scope { organisation, month } = &self.scope;
         html! {
             form .filters {
@@ -171,7 +171,7 @@ impl View {
         }
     }
 
-    fn figures(&self, look: &Look) -> Markup {
+    fn figures(&self, look: &Look) -> Html {
         let (scope, overview) = (&self.scope, &self.overview);
         let is_chosen = |month: &String| scope.month.as_ref().is_none_or(|chosen| chosen == month);
         let mut figures = Vec::new();
@@ -222,7 +222,7 @@ impl View {
         }
     }
 
-    fn overdue(&self, look: &Look) -> Markup {
+    fn overdue(&self, look: &Look) -> Html {
         let Overview { overdue, overdue_count, .. } = &self.overview;
         let heading = look.say("Overdue deletions", "逾期未删除");
         let columns = [
@@ -259,7 +259,7 @@ impl View {
         }
     }
 
-    fn flows(&self, look: &Look) -> Markup {
+    fn flows(&self, look: &Look) -> Html {
         let (flows, heading) =
             (&self.overview.flows, look.say("Who sends what to whom", "数据流向"));
         let columns = [
@@ -293,13 +293,13 @@ impl View {
     }
 }
 
-async fn latest_dataset(visit: &Visit, flow: &DataFlow) -> Result<Option<Markup>, Fault> {
+async fn latest_dataset(visit: &Visit, flow: &DataFlow) -> Result<Option<Html>, Fault> {
     let Some(id) = flow.latest else { return Ok(None) };
     let release = visit.allowed::<Record<Release>>(format!("releases/{id}")).await?;
     Ok(release.map(|release| parts::link("dataset", &release.value.dataset)))
 }
 
-fn figure(name: &str, value: &str, href: &str, is_urgent: bool, remark: Markup) -> Markup {
+fn figure(name: &str, value: &str, href: &str, is_urgent: bool, remark: Html) -> Html {
     html! {
         div .urgent[is_urgent] {
             dt { (name) }
@@ -313,9 +313,9 @@ fn folded_table(
     look: &Look,
     caption: &str,
     columns: &[(&str, bool)],
-    mut rows: Vec<Vec<Markup>>,
+    mut rows: Vec<Vec<Html>>,
     total: u64,
-) -> Markup {
+) -> Html {
     let is_cut = (rows.len() as u64) < total;
     let rest = rows.split_off(rows.len().min(VISIBLE_ROWS));
     let more = format!("{caption}{}", look.say(", continued", "（续）"));

@@ -1,12 +1,12 @@
 //! The counts of the last twelve months, as bar charts and as a table.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{MonthlyCounts, Overview};
 
 use super::{Scope, count, title};
 use crate::{parts, visit::Look};
 
-pub(super) fn charts(look: &Look, scope: &Scope, overview: &Overview) -> Markup {
+pub(super) fn charts(look: &Look, scope: &Scope, overview: &Overview) -> Html {
     let Overview { months, series, .. } = overview;
     let mut columns = vec![(look.say("Month", "月份"), false)];
     columns.extend(series.iter().map(|series| (title(look, series.activity), true)));
@@ -27,7 +27,7 @@ pub(super) fn charts(look: &Look, scope: &Scope, overview: &Overview) -> Markup 
 }
 
 /// One bar for each month. The pale top of a bar is the width of its range.
-fn chart(look: &Look, scope: &Scope, months: &[String], series: &MonthlyCounts) -> Markup {
+fn chart(look: &Look, scope: &Scope, months: &[String], series: &MonthlyCounts) -> Html {
     let peak = series.counts.iter().copied().max_by_key(|count| count.most).unwrap_or_default();
     let height = |count: u64| (count * HEIGHT).div_ceil(peak.most.max(1));
     let width = months.len() * STEP;

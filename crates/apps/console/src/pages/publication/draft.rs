@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use futures::{StreamExt as _, stream};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::plan::Plan;
 use medveil_ledger::{
     Action, ChainId, ContractId, DatasetId, Digest, OrganisationId, Slug,
@@ -182,7 +182,7 @@ impl Draft {
     }
 
     /// Carries these choices through the next form.
-    pub(super) fn hidden(&self) -> Markup {
+    pub(super) fn hidden(&self) -> Html {
         let delivers = match (self.is_for_queries, self.is_hosted) {
             (true, _) => "answers",
             (_, true) => "hosted",
@@ -279,7 +279,7 @@ pub(super) async fn page(
     }))
 }
 
-pub(super) fn title_field(look: &Look, checked: &Checked<'_>, default: &str) -> Markup {
+pub(super) fn title_field(look: &Look, checked: &Checked<'_>, default: &str) -> Html {
     let about = look.say(
         "Public. To give both a Chinese and an English name, separate them with |.",
         "公开显示。如同时填写中英文名称，请用 | 分隔。",
@@ -288,7 +288,7 @@ pub(super) fn title_field(look: &Look, checked: &Checked<'_>, default: &str) -> 
     checked.text(&Field { name: "title", label, about, default, ..Field::default() })
 }
 
-fn kind_fields(look: &Look, actor: &Actor, checked: &Checked<'_>) -> Markup {
+fn kind_fields(look: &Look, actor: &Actor, checked: &Checked<'_>) -> Html {
     let field = |name, en, zh| Field { name, label: look.say(en, zh), ..Field::default() };
     let templates = Template::ALL.iter().map(|one| (one.name().into(), template_name(look, *one)));
     let usual = look.say(
@@ -318,7 +318,7 @@ fn dataset_fields(
     actor: &Actor,
     datasets: &[(Dataset, String)],
     checked: &Checked<'_>,
-) -> Markup {
+) -> Html {
     let (own, others): (Vec<_>, Vec<_>) =
         datasets.iter().partition(|(dataset, _)| dataset.owner == actor.organisation);
     let first = own.iter().map(|(dataset, title)| (dataset.id.to_string(), title.clone()));

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     AccountId, ChainId, ContractId, PublicKey, Slug, action::ContractHost, bounded::BoundedSet,
     role::Capacity, state::hosting::Hosting,
@@ -70,7 +70,7 @@ async fn fields(
     visit: &Visit,
     before: Option<&Hosting>,
     checked: &Checked<'_>,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let mut staff = visit.get::<List<StaffAccount>>("staff").await?.items;
     staff.retain(|it| it.capacity != Capacity::Custodian && it.closed.or(it.frozen).is_none());
     let named = before.map(|before| before.reviewers.clone()).unwrap_or_default();

@@ -24,7 +24,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Action, ObjectRef, Refusal, action::ContractAssume, state::contract::Contract, terms::Terms,
 };
@@ -109,7 +109,7 @@ impl TermsPage<'_> {
     }
 
     /// The form as it was typed, below the result of its last submission.
-    fn show(&self, checked: &Checked<'_>, result: Markup) -> Response {
+    fn show(&self, checked: &Checked<'_>, result: Html) -> Response {
         let (look, draft, form) = (&**self.visit, self.draft, checked.form);
         let status = if checked.is_wrong() { 422 } else { 200 };
         self.visit.page(self.title(form)).status(status).script("digest.js").body(html! {
@@ -201,7 +201,7 @@ impl TermsPage<'_> {
         form: &Form,
         terms: Terms,
         title: Option<ContractTitle>,
-        findings: Markup,
+        findings: Html,
     ) -> Result<Response, Fault> {
         let Self { visit, names, actor, draft } = *self;
         let (look, policy) = (&**visit, policy_text(form));

@@ -6,7 +6,7 @@ use axum::{
     http::header,
     response::{IntoResponse as _, Response},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::plan::{Plan as Rules, builtin};
 use medveil_desk::{failure, tools::Failed};
 use medveil_ledger::{
@@ -248,7 +248,7 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
 }
 
 /// The way back to the terms as they were.
-fn back(look: &Look, form: &Form) -> Markup {
+fn back(look: &Look, form: &Form) -> Html {
     html! {
         form method="post" action="/contracts/new" {
             (form.without(is_own).hidden())
@@ -262,7 +262,7 @@ fn back(look: &Look, form: &Form) -> Markup {
 }
 
 /// Says when the plan's k leaves more risk than the contract allows.
-fn promise(look: &Look, plan: &Plan, percent: &str) -> Markup {
+fn promise(look: &Look, plan: &Plan, percent: &str) -> Html {
     let limit = fields::millionths(percent).filter(|limit| *limit > 0);
     let group = plan.group().map(u64::from);
     html! {
@@ -298,14 +298,14 @@ fn promise(look: &Look, plan: &Plan, percent: &str) -> Markup {
 }
 
 /// Warns of identifiers that the plan keeps.
-fn identified(look: &Look, plan: &Plan) -> Markup {
+fn identified(look: &Look, plan: &Plan) -> Html {
     let kept = plan.kept_identifiers(&MadeUp::get().columns);
     let names = kept.iter().map(|column| format!("{} ({})", column.title(look), column.name));
     named_people(look, &names.collect::<Vec<_>>())
 }
 
 /// Remarks on the plan for a steward to read before the contract is signed.
-pub(super) fn remarks(look: &Look, form: &Form) -> Markup {
+pub(super) fn remarks(look: &Look, form: &Form) -> Html {
     let plan = chosen(form).and_then(Result::ok);
     html! {
         @if let Some(plan) = &plan {
@@ -324,7 +324,7 @@ pub(super) async fn store(
     visit: &Visit,
     draft: &Draft,
     plan: Option<&Rules>,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let Some(plan) = plan else { return Ok(html! {}) };
     let digest = Digest(plan.digest());
     let is_stored = draft.plan_before.as_ref().is_some_and(|before| before.digest() == digest.0);

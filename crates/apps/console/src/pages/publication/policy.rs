@@ -1,6 +1,6 @@
 //! Policy errors, shown at their lines.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Named as _,
     policy::{Policies, PolicyRefusal},
@@ -12,7 +12,7 @@ use crate::visit::Look;
 const AROUND: usize = 2;
 
 /// Why the ledger would refuse a policy. An empty text means no policy.
-pub(super) fn fault(look: &Look, text: &str) -> Option<Markup> {
+pub(super) fn fault(look: &Look, text: &str) -> Option<Html> {
     let fault = if text.is_empty() { return None } else { Policies::compile(text).err()? };
     let at = fault.position();
     let line = at.map_or(0, |at| at.line as usize);

@@ -1,6 +1,6 @@
 //! The form for a contract's terms: four main choices, and the rest in folds.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_deid_core::plan::builtin;
 use medveil_ledger::{
     Digest, OrganisationId,
@@ -36,10 +36,10 @@ struct TermsForm<'a> {
     fixed: Fixed,
 }
 
-pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<'_>) -> Markup {
+pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<'_>) -> Html {
     let (terms, fixed) = (beginning(draft), Fixed::of(draft));
     let form = TermsForm { look, names, draft, checked, terms, fixed };
-    let fold = |label: Text, fields: &[&str], body: Markup| {
+    let fold = |label: Text, fields: &[&str], body: Html| {
         html! { details open[checked.has_fault(fields)] { summary { (look.text(&label)) } (body) } }
     };
     html! {
@@ -75,7 +75,7 @@ pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<
 }
 
 impl TermsForm<'_> {
-    fn consent(&self) -> Markup {
+    fn consent(&self) -> Html {
         let waiver = ConsentMode::Waiver { ethics: Digest([0; 32]) };
         let modes = [
             (
@@ -116,7 +116,7 @@ impl TermsForm<'_> {
         }
     }
 
-    fn plan(&self) -> Markup {
+    fn plan(&self) -> Html {
         let (look, mut plans) = (self.look, plans(self.draft));
         let initial = self.terms.plan;
         if !plans.contains(&initial) {
@@ -158,7 +158,7 @@ impl TermsForm<'_> {
         }
     }
 
-    fn approval(&self) -> Markup {
+    fn approval(&self) -> Html {
         let initial = if self.terms.approvals.needed == 0 { "automatic" } else { "committee" };
         let choices = [
             ("committee", Text::new("A committee reviews each application", "委员会逐项审批")),
@@ -167,7 +167,7 @@ impl TermsForm<'_> {
         self.choice("approval", Text::new("Approval", "审批方式"), initial, choices)
     }
 
-    fn uses(&self) -> Markup {
+    fn uses(&self) -> Html {
         let Self { look, terms, fixed, .. } = self;
         let only = |purpose: Purpose| BoundedSet::new([purpose]).expect("one is allowed");
         let purposes = Purpose::ALL
@@ -187,7 +187,7 @@ impl TermsForm<'_> {
         }
     }
 
-    fn conditions(&self) -> Markup {
+    fn conditions(&self) -> Html {
         let Self { look, terms, fixed, .. } = self;
         let classes = DataClass::ALL.iter().map(|class| {
             (class.name(), words::class(look, class.name()), terms.classes.contains(class))
@@ -238,7 +238,7 @@ impl TermsForm<'_> {
         }
     }
 
-    fn privacy(&self) -> Markup {
+    fn privacy(&self) -> Html {
         let (terms, budget) = (&self.terms, self.terms.epsilon);
         let withdrawal = [
             (OnWithdrawal::Refresh.name(), Text::new("Reissue without them", "剔除后重新交付")),
@@ -297,7 +297,7 @@ impl TermsForm<'_> {
         } }
     }
 
-    fn committee(&self) -> Markup {
+    fn committee(&self) -> Html {
         let members = Vec::from_iter(self.terms.approvals.committee.iter().copied());
         html! {
             (self.members("committee", Text::new("Committee members", "委员会成员"), &members))
@@ -309,7 +309,7 @@ impl TermsForm<'_> {
         }
     }
 
-    fn times(&self) -> Markup {
+    fn times(&self) -> Html {
         let Terms { term, rate, .. } = &self.terms;
         let span =
             |name, en, zh, ms| span(self.look, self.checked, name, self.look.say(en, zh), ms);
@@ -325,7 +325,7 @@ impl TermsForm<'_> {
         } }
     }
 
-    fn pricing(&self) -> Markup {
+    fn pricing(&self) -> Html {
         let price = &self.terms.price;
         let percent = |share: u16| decimal(u64::from(share) * 10_000);
         let yuan = decimal(price.fen.saturating_mul(10_000));
@@ -354,7 +354,7 @@ impl TermsForm<'_> {
         } }
     }
 
-    fn sandbox(&self) -> Markup {
+    fn sandbox(&self) -> Html {
         let sandbox = self.terms.sandbox;
         let members = parts::text(sandbox.map(|sandbox| sandbox.participants));
         let records = parts::text(sandbox.map(|sandbox| sandbox.records));
@@ -370,7 +370,7 @@ impl TermsForm<'_> {
         } }
     }
 
-    fn advanced(&self) -> Markup {
+    fn advanced(&self) -> Html {
         let policy = self.draft.before.as_ref().and_then(|before| before.policy.as_deref());
         let area = |name: &str, label: Text, initial: Option<&str>| {
             let text = self.checked.form.all(name).next().or(initial).unwrap_or_default();
@@ -400,11 +400,11 @@ impl TermsForm<'_> {
         Field { name, label: label.in_language(self.look.language), default, ..Field::default() }
     }
 
-    fn text(&self, name: &str, label: Text, initial: impl ToString) -> Markup {
+    fn text(&self, name: &str, label: Text, initial: impl ToString) -> Html {
         self.checked.text(&self.field(name, label, &initial.to_string()))
     }
 
-    fn date(&self, name: &str, label: Text, ms: u64) -> Markup {
+    fn date(&self, name: &str, label: Text, ms: u64) -> Html {
         let zone = chrono::Local::now().format("UTC%:z");
         let about = &format!("{}{zone}", self.look.say("Node's time zone: ", "节点时区："));
         self.checked.text(&Field { kind: "date", about, ..self.field(name, label, &day_of(ms)) })
@@ -417,7 +417,7 @@ impl TermsForm<'_> {
         label: Text,
         initial: &str,
         choices: impl IntoIterator<Item = (&'static str, Text)>,
-    ) -> Markup {
+    ) -> Html {
         let (look, field) = (self.look, self.field(name, label, initial));
         let choices: Vec<(String, String)> = choices
             .into_iter()
@@ -439,7 +439,7 @@ impl TermsForm<'_> {
         name: &str,
         label: Text,
         choices: impl Iterator<Item = (&'c str, String, bool)>,
-    ) -> Markup {
+    ) -> Html {
         let form = self.checked.form;
         let is_new = !form.has("purpose") && !form.has("policy");
         let choices = choices.map(|(value, text, initial)| {
@@ -449,14 +449,14 @@ impl TermsForm<'_> {
         self.checked.checks(name, self.look.text(&label), choices)
     }
 
-    fn members(&self, name: &str, label: Text, initial: &[OrganisationId]) -> Markup {
+    fn members(&self, name: &str, label: Text, initial: &[OrganisationId]) -> Html {
         let has = |id: &str| initial.iter().any(|member| member.as_str() == id);
         self.checks(name, label, self.names.all().map(|(id, text)| (id, text.to_owned(), has(id))))
     }
 }
 
 /// A span of time: a number, and its unit.
-fn span(look: &Look, checked: &Checked<'_>, name: &str, label: &str, ms: u64) -> Markup {
+fn span(look: &Look, checked: &Checked<'_>, name: &str, label: &str, ms: u64) -> Html {
     let (number, unit) =
         if ms.is_multiple_of(DAY_MS) { (ms / DAY_MS, "days") } else { (ms / HOUR_MS, "hours") };
     let unit_name = format!("{name}-unit");

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     AccountId, Action, ContractId, Digest, OrganisationId, Outcome, Refusal,
     action::{JobSubmit, RequestSubmit},
@@ -43,7 +43,7 @@ struct Answer {
 
 /// The result of a trial.
 pub(super) struct Trial {
-    pub(super) shown: Markup,
+    pub(super) shown: Html,
     /// Whether the ledger would refuse the contract itself.
     pub(super) is_refused: bool,
 }
@@ -170,7 +170,7 @@ fn ask(
     }
 }
 
-fn show(look: &Look, names: &Names, terms: &Terms, answers: &[Answer]) -> Markup {
+fn show(look: &Look, names: &Names, terms: &Terms, answers: &[Answer]) -> Html {
     let columns = [
         (look.say("Organisation", "机构"), false),
         (look.say("Purpose", "用途"), false),
@@ -213,7 +213,7 @@ fn answer(
     terms: &Terms,
     refusal: Option<&Refusal>,
     members: usize,
-) -> (Markup, Markup) {
+) -> (Html, Html) {
     let needed = terms.approvals.needed;
     match refusal {
         None if needed > 0 => (

@@ -1,6 +1,6 @@
 //! The node's backups: the age of the last one, and failed attempts.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{Backup, List};
 
 use crate::{
@@ -37,7 +37,7 @@ pub(super) fn warning(look: &Look, history: &[Backup], now_ms: u64) -> Option<&'
     }
 }
 
-pub(super) fn section(look: &Look, history: &[Backup], folder: &str, now_ms: u64) -> Markup {
+pub(super) fn section(look: &Look, history: &[Backup], folder: &str, now_ms: u64) -> Html {
     let columns = [
         (look.say("Started", "开始时间"), false),
         (look.say("Destination", "保存位置"), false),
@@ -76,7 +76,7 @@ pub(super) fn section(look: &Look, history: &[Backup], folder: &str, now_ms: u64
     }
 }
 
-fn result(look: &Look, backup: &Backup) -> Markup {
+fn result(look: &Look, backup: &Backup) -> Html {
     let (tone, word) = match (&backup.failure, backup.finished_ms, backup.height) {
         (Some(_), ..) => (Tone::Bad, look.say("failed", "失败")),
         (_, None, _) => (Tone::Waiting, look.say("running or interrupted", "进行中或已中断")),

@@ -1,6 +1,6 @@
 //! The subjects on which a node watches itself: what is wrong or will be, and what to do about it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::Text;
 use medveil_protocol::Notice;
 
@@ -212,7 +212,7 @@ const SUBJECTS: [Subject; 9] = [
 ];
 
 /// Every subject in a table: how it is, and what to do.
-pub(super) fn table(look: &Look, health: &Health) -> Markup {
+pub(super) fn table(look: &Look, health: &Health) -> Html {
     let columns = [
         (look.say("Check", "检查项"), false),
         (look.say("Status", "状态"), false),
@@ -237,7 +237,7 @@ pub(super) fn table(look: &Look, health: &Health) -> Markup {
     parts::table(look, look.say("Health checks", "健康检查"), columns, known.chain(others))
 }
 
-fn row(look: &Look, health: &Health, subject: &Subject) -> Vec<Markup> {
+fn row(look: &Look, health: &Health, subject: &Subject) -> Vec<Html> {
     let found: Vec<(&Notice, &Text)> = subject
         .faults
         .iter()
@@ -264,7 +264,7 @@ fn row(look: &Look, health: &Health, subject: &Subject) -> Vec<Markup> {
     ]
 }
 
-fn state(look: &Look, health: &Health, has_fault: bool) -> Markup {
+fn state(look: &Look, health: &Health, has_fault: bool) -> Html {
     match (has_fault, health.is_ready) {
         (false, _) => parts::mark(Tone::Good, look.say("OK", "正常")),
         (true, true) => parts::mark(Tone::Waiting, look.say("needs attention", "需尽快处理")),
@@ -273,7 +273,7 @@ fn state(look: &Look, health: &Health, has_fault: bool) -> Markup {
 }
 
 /// The text of one line of the node's report, in the language of the page.
-fn says(look: &Look, line: &Notice) -> Markup {
+fn says(look: &Look, line: &Notice) -> Html {
     let (text, page) = describe(look, line);
     html! { @if let Some(page) = page { a href=(page) { (text) } } @else { (text) } }
 }

@@ -1,6 +1,6 @@
 //! The last minutes of the chain, as small pictures and as a table.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{BlockSummary, List};
 
 use crate::{
@@ -68,7 +68,7 @@ fn minutes(now_ms: u64, blocks: &[Block]) -> Vec<Minute> {
 }
 
 /// The pictures, and the same figures as a table.
-pub(super) fn pictures(look: &Look, minutes: &[Minute]) -> Markup {
+pub(super) fn pictures(look: &Look, minutes: &[Minute]) -> Html {
     let seconds = |ms: u64| format!("{:.1}", ms as f64 / 1000.0);
     let columns = [
         (look.say("Minute", "分钟"), false),
@@ -116,7 +116,7 @@ fn bars(
     minutes: &[Minute],
     value: impl Fn(&Minute) -> u64,
     text: impl Fn(u64) -> String,
-) -> Markup {
+) -> Html {
     let most = minutes.iter().map(&value).max().unwrap_or(0);
     html! {
         figure {

@@ -5,7 +5,7 @@ mod checks;
 mod minutes;
 
 use axum::{Router, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     OrganisationId,
     state::parameters::{Parameter, Parameters},
@@ -122,7 +122,7 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-fn voter_mark(look: &Look, state: Option<VoterState>) -> Markup {
+fn voter_mark(look: &Look, state: Option<VoterState>) -> Html {
     match state {
         Some(VoterState::Voting) => parts::mark(Tone::Good, look.say("voting", "投票中")),
         Some(VoterState::NotVoting) => parts::mark(Tone::Waiting, look.say("not voting", "未投票")),
@@ -132,7 +132,7 @@ fn voter_mark(look: &Look, state: Option<VoterState>) -> Markup {
 }
 
 /// Says how many more failures the chain can bear.
-fn tolerance(look: &Look, voting: &Voting) -> Markup {
+fn tolerance(look: &Look, voting: &Voting) -> Html {
     html! {
         p {
             (look.say("Validators that vote: ", "正在投票的验证节点："))
@@ -151,7 +151,7 @@ fn tolerance(look: &Look, voting: &Voting) -> Markup {
     }
 }
 
-fn verdict(look: &Look, health: &Health) -> Markup {
+fn verdict(look: &Look, health: &Health) -> Html {
     let (tone, text) = match (health.is_ready, health.faults()) {
         (true, 0) => (Tone::Good, look.say("The node is healthy", "节点运行正常")),
         (true, _) => {

@@ -2,7 +2,7 @@
 //! colleague the same list.
 
 use chrono::{Days, Local, NaiveDate, TimeZone as _, Utc};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     event::KINDS,
     vocabulary::{DataClass, Disease, Purpose},
@@ -111,7 +111,7 @@ impl Filters {
     }
 
     /// The form in which filters are chosen.
-    pub(super) fn form(&self, look: &Look, names: &Names) -> Markup {
+    pub(super) fn form(&self, look: &Look, names: &Names) -> Html {
         let chosen = |name: &str| self.get(name).unwrap_or_default();
         html! {
             form .filters action="/trail" {
@@ -190,7 +190,7 @@ impl Filters {
     }
 
     /// Links to common periods, and to the list without each of the chosen filters.
-    pub(super) fn links(&self, look: &Look, names: &Names) -> Markup {
+    pub(super) fn links(&self, look: &Look, names: &Names) -> Html {
         let today = Local::now().date_naive();
         let since =
             |days: u64| today.checked_sub_days(Days::new(days)).unwrap_or(today).to_string();
@@ -228,7 +228,7 @@ impl Filters {
 }
 
 /// A chosen filter, for people.
-fn label(look: &Look, names: &Names, name: &str, value: &str) -> Markup {
+fn label(look: &Look, names: &Names, name: &str, value: &str) -> Html {
     let object = if name == "account" { format!("account/{value}") } else { value.to_owned() };
     if let Ok(object) = object.parse() {
         return crate::pages::changes::thing(look, object);

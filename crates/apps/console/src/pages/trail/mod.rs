@@ -12,7 +12,7 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::get,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     ObjectKind,
     event::KINDS,
@@ -210,7 +210,7 @@ async fn trail(visit: Visit, uri: Uri) -> Result<Response, Fault> {
 }
 
 /// Entries of the audit log, the newest first. A script adds new ones if there is a `source`.
-pub(crate) fn entries(look: &Look, events: &[Event], source: Option<&str>) -> Markup {
+pub(crate) fn entries(look: &Look, events: &[Event], source: Option<&str>) -> Html {
     let has_others = events.iter().any(|event| !is_technical(&event.kind));
     let (folded, shown): (Vec<_>, Vec<_>) =
         events.iter().partition(|event| has_others && is_technical(&event.kind));
@@ -241,7 +241,7 @@ fn kinds(filters: &str) -> String {
 }
 
 /// An entry of the audit log.
-fn entry(look: &Look, event: &Event) -> Markup {
+fn entry(look: &Look, event: &Event) -> Html {
     let id = &event.id;
     html! {
         li data-id=(id) {
@@ -255,7 +255,7 @@ fn entry(look: &Look, event: &Event) -> Markup {
 }
 
 /// An event as a sentence: who, what, and why not.
-pub(super) fn sentence(look: &Look, event: &Event) -> Markup {
+pub(super) fn sentence(look: &Look, event: &Event) -> Html {
     let kind = event.kind.as_str();
     html! {
         @if let Some(organisation) = &event.organisation {

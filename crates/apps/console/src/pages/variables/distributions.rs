@@ -1,12 +1,12 @@
 //! The protected distributions of a dataset's variables, as bars beside their numbers.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_protocol::{CommonRange, CommonValue, Variable};
 
 use crate::{parts, visit::Look};
 
 /// `variables` come with the names under which the page lists them.
-pub(super) fn section(look: &Look, variables: &[(String, &Variable)]) -> Markup {
+pub(super) fn section(look: &Look, variables: &[(String, &Variable)]) -> Html {
     let (mut charts, mut tests) = (Vec::new(), Vec::new());
     for (name, variable) in variables {
         let Some(profile) = &variable.profile else { continue };
@@ -65,12 +65,12 @@ pub(super) fn section(look: &Look, variables: &[(String, &Variable)]) -> Markup 
 }
 
 /// A bar of this share of the full width. Its number always stands beside it.
-pub(super) fn bar(share: f64) -> Markup {
+pub(super) fn bar(share: f64) -> Html {
     let width = format!("{:.1}%", 100.0 * share);
     html! { svg aria-hidden="true" { rect .bar width=(width) height="100%" {} } }
 }
 
-fn chart(look: &Look, title: &str, unit: Option<&str>, counts: Vec<(String, u64)>) -> Markup {
+fn chart(look: &Look, title: &str, unit: Option<&str>, counts: Vec<(String, u64)>) -> Html {
     let largest = counts.iter().map(|(_, patients)| *patients).max().unwrap_or(0).max(1);
     let (first, rest) = counts.split_at(counts.len().min(MAX_BARS));
     html! {

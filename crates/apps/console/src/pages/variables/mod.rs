@@ -6,7 +6,7 @@ mod treatment;
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{answer_rules::AnswerPlan, state::contract::Contract};
 use medveil_protocol::{Record, Variable, VariableProfile};
 
@@ -25,7 +25,7 @@ pub(super) async fn section(
     visit: &Visit,
     all: &[Variable],
     contracts: &[Record<Contract>],
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     if all.is_empty() {
         return Ok(html! {});
     }
@@ -99,7 +99,7 @@ async fn choices(
     contract: Option<&Record<Contract>>,
     tables: &BTreeSet<&str>,
     table: Option<&str>,
-) -> Markup {
+) -> Html {
     let titled = contracts.iter().filter(|_| contracts.len() > 1).map(|known| async move {
         (&known.id, titles::of(visit, &format!("contract/{}", known.id)).await)
     });
@@ -140,7 +140,7 @@ fn list(
     look: &Look,
     variables: &[(&Variable, Option<Treatment>)],
     name: impl Fn(&Variable) -> String,
-) -> Markup {
+) -> Html {
     let mut columns = vec![
         (look.say("Variable", "变量"), false),
         (look.say("Class", "类别"), false),
@@ -176,7 +176,7 @@ fn list(
     parts::table(look, look.say("Variables", "变量"), &columns, rows)
 }
 
-fn completeness(look: &Look, profile: &VariableProfile) -> Markup {
+fn completeness(look: &Look, profile: &VariableProfile) -> Html {
     let (share, text) = match (profile.with_value, profile.without_value) {
         (None, _) => return html! { (look.say("too few to show", "人数过少，不显示")) },
         // Up to about 25 patients may lack a value, which is a large part of a small table.

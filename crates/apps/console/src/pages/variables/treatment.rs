@@ -1,6 +1,6 @@
 //! Predicts what a contract does to a variable, from its classes and its plan. No data are read.
 
-use maud::Markup;
+use maud::Html;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::plan::{Knows, Plan, Unmatched};
@@ -76,7 +76,7 @@ impl Treatment {
         }
     }
 
-    pub(super) fn mark(self, look: &Look) -> Markup {
+    pub(super) fn mark(self, look: &Look) -> Html {
         let (tone, text) = match self {
             Self::Unknown => (Tone::Plain, look.say("see the plan", "见方案")),
             Self::NotCovered => (Tone::Bad, look.say("not in the contract", "不在合同范围内")),

@@ -1,6 +1,6 @@
 //! All that the person behind a wallet has decided, as far as this node knows.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     AccountId, Digest,
     state::consent::Consent,
@@ -90,7 +90,7 @@ impl Patient {
 }
 
 /// The notice on an account that is linked to no record any more.
-pub(super) fn detachment(look: &Look, patient: &Patient) -> Markup {
+pub(super) fn detachment(look: &Look, patient: &Patient) -> Html {
     html! {
         @if patient.is_detached() {
             section .panel.alarm role="alert" {
@@ -110,7 +110,7 @@ pub(super) fn detachment(look: &Look, patient: &Patient) -> Markup {
 }
 
 /// The person's other record numbers, and what they have signed in other accounts.
-pub(super) fn section(look: &Look, patient: &Patient, standings: &Standings<'_>) -> Markup {
+pub(super) fn section(look: &Look, patient: &Patient, standings: &Standings<'_>) -> Html {
     let others = patient.choices.numbers.iter().filter(|number| number.account != Some(0));
     let others = Vec::from_iter(others.map(|number| number.record.as_str()));
     let panels = standings.other_online();

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use futures::future::try_join_all;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     OrganisationId,
     state::{
@@ -73,7 +73,7 @@ pub(super) async fn section(
     visit: &Visit,
     patient: &Patient,
     names: &Names,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let (studies, queries) = futures::try_join!(
         newest(visit, patient, names, Kind::Release, "studies"),
         newest(visit, patient, names, Kind::Job, "questions"),
@@ -88,7 +88,7 @@ async fn newest(
     names: &Names,
     kind: Kind,
     path: &str,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let list = list(visit, patient, kind, None).await?;
     if matches!(kind, Kind::Job) && list.items.is_empty() {
         return Ok(html! {});
@@ -187,7 +187,7 @@ async fn cards(
     names: &Names,
     list: &List<Cohort>,
     limit: usize,
-) -> Result<(Markup, bool), Fault> {
+) -> Result<(Html, bool), Fault> {
     // A hospital joins a job once for each attempt.
     let mut seen = BTreeSet::new();
     let items: Vec<_> = list.items.iter().filter(|item| seen.insert(&item.resource)).collect();
@@ -211,7 +211,7 @@ async fn card(
     patient: &Patient,
     names: &Names,
     item: &Cohort,
-) -> Result<Option<Markup>, Fault> {
+) -> Result<Option<Html>, Fault> {
     let path = format!("requests/{}", part(&item.request));
     let request = visit.allowed::<Record<Request>>(&path).await?.map(|found| found.value);
     let Some(request) = request.filter(|request| request.ask.subject == Subject::Cohort) else {
@@ -257,7 +257,7 @@ async fn card(
     }))
 }
 
-fn mark(look: &Look, used: Used) -> Markup {
+fn mark(look: &Look, used: Used) -> Html {
     let (tone, text) = match used {
         Used::Yes => (Tone::Waiting, look.say("You were included", "已纳入您的数据")),
         Used::Formerly => {

@@ -2,7 +2,7 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use chrono::Utc;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Text,
     action::ConsentNarrow,
@@ -45,7 +45,7 @@ pub(super) fn section(
     patient: &Patient,
     names: &Names,
     standings: &Standings<'_>,
-) -> Markup {
+) -> Html {
     let (open, withdrawn): (Vec<_>, Vec<_>) =
         patient.consents.iter().partition(|given| given.consent.withdrawn.is_none());
     html! {
@@ -149,7 +149,7 @@ fn is_permitting(given: &Given) -> bool {
 }
 
 /// The sentences of a consent.
-pub(super) fn sentences(look: &Look, names: &Names, provisions: &[Provision]) -> Markup {
+pub(super) fn sentences(look: &Look, names: &Names, provisions: &[Provision]) -> Html {
     html! { @for provision in provisions { p .sentence { (sentence(look, names, provision)) } } }
 }
 

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::state::tariff::Reward;
 use medveil_protocol::Earnings;
 
@@ -14,7 +14,7 @@ use crate::{
     visit::{Fault, Visit, part},
 };
 
-pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Markup, Fault> {
+pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Html, Fault> {
     let look = &**visit;
     let title = look.say("Payments for my data", "我的数据收益");
     let found =

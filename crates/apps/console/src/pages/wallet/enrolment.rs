@@ -5,7 +5,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     AccountId, PublicKey, SigningKey, Suite,
     action::PatientEnrol,
@@ -181,7 +181,7 @@ async fn code(visit: Visit, form: Form) -> Result<Response, Fault> {
     }))
 }
 
-fn about(look: &Look, hospital: &str) -> Markup {
+fn about(look: &Look, hospital: &str) -> Html {
     html! {
         ul {
             li {

@@ -1,7 +1,7 @@
 //! New consents: a few common ones, each with the choices that matter for it.
 
 use axum::{Router, extract::Path, response::Response, routing::post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Digest, Text,
     action::ConsentGrant,
@@ -134,7 +134,7 @@ const TEMPLATES: [Template; 5] = [
 ];
 
 /// The common consents, each with its form.
-pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
+pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Html {
     html! {
         h2 { (look.say("Give consent or object", "新增授权或拒绝")) }
         @for template in &TEMPLATES {
@@ -165,7 +165,7 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
 }
 
 /// The choice of who may use the data.
-fn recipients(look: &Look, patient: &Patient, names: &Names, template: &Template) -> Markup {
+fn recipients(look: &Look, patient: &Patient, names: &Names, template: &Template) -> Html {
     let hospitals = names.of_role(look, Role::Hospital);
     let hospitals = hospitals.filter(|(id, _)| *id != patient.hospital);
     html! {
@@ -192,7 +192,7 @@ pub(super) fn checkboxes<'a>(
     legend: &str,
     field: &str,
     choices: impl IntoIterator<Item = (&'a str, &'a str, bool)>,
-) -> Markup {
+) -> Html {
     html! {
         fieldset .checks {
             legend { (legend) }
@@ -206,7 +206,7 @@ pub(super) fn checkboxes<'a>(
 }
 
 /// The choice of a duration. Without a default, the end can stay as it is.
-pub(super) fn term(look: &Look, field: &str, default: Option<u32>) -> Markup {
+pub(super) fn term(look: &Look, field: &str, default: Option<u32>) -> Html {
     let terms = [
         (7, look.say("A week", "一周")),
         (30, look.say("A month", "一个月")),

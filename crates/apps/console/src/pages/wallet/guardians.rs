@@ -1,7 +1,7 @@
 //! Guardians: people who may decide for a patient, such as a child's parents.
 
 use axum::{Router, extract::Path, response::Response, routing::post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{AccountId, Text, action::PatientSetGuardians, state::patient::Guardians};
 
 use super::{Patient, back, handle_of};
@@ -18,7 +18,7 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// The guardians, and the form that changes them.
-pub(super) fn section(look: &Look, patient: &Patient) -> Markup {
+pub(super) fn section(look: &Look, patient: &Patient) -> Html {
     let guardians = patient.guardians();
     html! {
         h2 { (look.say("Guardians", "监护人")) }
@@ -64,7 +64,7 @@ pub(super) fn section(look: &Look, patient: &Patient) -> Markup {
     }
 }
 
-fn list(guardians: &[AccountId]) -> Markup {
+fn list(guardians: &[AccountId]) -> Html {
     html! { ul { @for guardian in guardians { li { code .name { (guardian) } } } } }
 }
 

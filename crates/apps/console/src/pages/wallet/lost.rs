@@ -3,7 +3,7 @@
 //! These pages read and change nothing, because their visitor cannot sign in.
 
 use axum::{Router, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{AccountId, PublicKey};
 
 use super::handle_of;
@@ -35,7 +35,7 @@ async fn lost(visit: Visit) -> Response {
 }
 
 /// The first step: which account it is.
-fn number(look: &Look, typed: &str, is_wrong: bool) -> Markup {
+fn number(look: &Look, typed: &str, is_wrong: bool) -> Html {
     html! {
         p .lead { (look.say(
             "Your consents still apply. Take your new phone and your ID to the hospital's front \
@@ -61,7 +61,7 @@ fn number(look: &Look, typed: &str, is_wrong: bool) -> Markup {
 }
 
 /// The second step: this device makes a passkey.
-fn new_key(look: &Look, handle: AccountId) -> Markup {
+fn new_key(look: &Look, handle: AccountId) -> Html {
     html! {
         form .panel action="/wallet/lost" data-enrol data-handle=(handle) data-hospital="Medveil" {
             input type="hidden" name="handle" value=(handle);
@@ -79,7 +79,7 @@ fn new_key(look: &Look, handle: AccountId) -> Markup {
 }
 
 /// The third step: the hospital gets the public half.
-fn made(look: &Look, handle: AccountId, key: PublicKey) -> Markup {
+fn made(look: &Look, handle: AccountId, key: PublicKey) -> Html {
     html! {
         section .panel {
             h2 { (look.say("Show this to the hospital", "请向医院出示")) }

@@ -43,7 +43,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     AccountId, Text,
     action::{PatientObject, PatientReenrol},
@@ -173,7 +173,7 @@ fn handle_of(typed: &str) -> Option<AccountId> {
 }
 
 /// The link to the evidence of a use, which the patient can keep.
-fn proof(look: &Look, resource: &str) -> Markup {
+fn proof(look: &Look, resource: &str) -> Html {
     html! {
         a href={ "/evidence/" (resource) } download { (look.say("Download proof", "下载存证")) }
     }
@@ -238,7 +238,7 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
 }
 
 /// The warning that somebody has asked for another key, with the means to stop it.
-fn recovery(look: &Look, patient: &Patient) -> Markup {
+fn recovery(look: &Look, patient: &Patient) -> Html {
     html! {
         @if let Some(recovery) = &patient.value.recovery {
             section .panel.alarm role="alert" {

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_incidents::is_referral_notice;
 use medveil_ledger::state::{
     release::Release,
@@ -30,7 +30,7 @@ pub(super) async fn section(
     visit: &Visit,
     patient: &Patient,
     names: &Names,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let hospital = part(&patient.hospital);
     let path = format!("events?kind=incident.notified&organisation={hospital}&limit={NEWEST}");
     let list = visit.get::<List<Event>>(path).await?;
@@ -75,7 +75,7 @@ pub(super) async fn section(
 }
 
 /// The notices about the patient's referrals.
-async fn referrals(visit: &Visit, patient: &Patient) -> Result<Vec<Markup>, Fault> {
+async fn referrals(visit: &Visit, patient: &Patient) -> Result<Vec<Html>, Fault> {
     let (hospital, handle) = (part(&patient.hospital), patient.handle);
     let path =
         format!("events?kind=audit.notarised&organisation={hospital}&object=account/{handle}");
@@ -100,7 +100,7 @@ async fn shared(
     patient: &Patient,
     names: &Names,
     id: &str,
-) -> Result<Option<Markup>, Fault> {
+) -> Result<Option<Html>, Fault> {
     // A patient may not read a release about somebody else.
     let Some(release) = visit.allowed::<Record<Release>>(format!("releases/{}", part(id))).await?
     else {

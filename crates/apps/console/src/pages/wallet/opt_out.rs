@@ -1,7 +1,7 @@
 //! Stops all sharing. A withdrawal alone does not, since opt-out contracts need no consent.
 
 use axum::{Router, extract::Path, response::Response, routing::post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     state::consent::MAX_TERM_MS,
     vocabulary::{
@@ -21,11 +21,7 @@ pub(super) fn routes() -> Router<Console> {
 
 /// The notice that sharing is stopped, and the offer to stop it. The offer stays while only
 /// forms stop it, since the hospital can undo a form.
-pub(super) fn sections(
-    look: &Look,
-    patient: &Patient,
-    standings: &Standings<'_>,
-) -> (Markup, Markup) {
+pub(super) fn sections(look: &Look, patient: &Patient, standings: &Standings<'_>) -> (Html, Html) {
     let everything = objection(0, u64::MAX);
     let notice = html! {
         @if standings.refuses_all(&everything) {
@@ -42,7 +38,7 @@ pub(super) fn sections(
 }
 
 /// The form that stops sharing. `page` is the path of the patient's page.
-pub(crate) fn offer_objection(look: &Look, page: &str) -> Markup {
+pub(crate) fn offer_objection(look: &Look, page: &str) -> Html {
     html! {
         form .panel method="post" action={ (page) "/stop" } {
             p { (look.say(
@@ -57,7 +53,7 @@ pub(crate) fn offer_objection(look: &Look, page: &str) -> Markup {
 }
 
 /// What an objection cannot do.
-pub(super) fn limits(look: &Look) -> Markup {
+pub(super) fn limits(look: &Look) -> Html {
     html! {
         p { (look.say(
             "Uses for which the law or an ethics committee waives consent can continue. Copies \

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use futures::future::try_join_all;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     OrganisationId,
     state::{
@@ -59,7 +59,7 @@ impl Outlook {
         Self(timeout(LIST_TIMEOUT, change.studies(visit)).await.ok().and_then(Result::ok))
     }
 
-    pub(super) fn render(&self, look: &Look, names: &Names) -> Markup {
+    pub(super) fn render(&self, look: &Look, names: &Names) -> Html {
         let Some(studies) = &self.0 else {
             return html! { p .notice { (look.say(
                 "The studies cannot be listed just now.",
@@ -89,7 +89,7 @@ impl Outlook {
 }
 
 impl Study {
-    fn render(&self, look: &Look, names: &Names) -> Markup {
+    fn render(&self, look: &Look, names: &Names) -> Html {
         let reason = match self.after {
             Presence::Denied | Presence::NotPermitted => None,
             Presence::NotObjected => Some(look.say(

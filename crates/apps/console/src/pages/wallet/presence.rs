@@ -3,7 +3,7 @@
 //! The ledger never lists a cohort's patients, since that would reveal diagnoses. The hospital's
 //! own node knows those of its releases. Elsewhere, the consents show only whether it was allowed.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Digest,
     state::{
@@ -144,7 +144,7 @@ pub(super) fn decide(
 }
 
 /// Why the use was or was not allowed.
-pub(super) fn basis(look: &Look, patient: &Patient, presence: Presence) -> Markup {
+pub(super) fn basis(look: &Look, patient: &Patient, presence: Presence) -> Html {
     let text = match presence {
         Presence::Waived => look.say(
             "Consent was waived by law or by an ethics committee.",

@@ -7,7 +7,7 @@ use axum::{
     routing::{get, post},
 };
 use chrono::DateTime;
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{Text, vocabulary::Effect};
 use medveil_protocol::{
     Empty, build,
@@ -38,7 +38,7 @@ pub(super) fn routes() -> Router<Console> {
         .route("/wallet/{handle}/forms/withdraw", post(withdraw).get(back))
 }
 
-pub(super) fn section(look: &Look, patient: &Patient, standings: &Standings<'_>) -> Markup {
+pub(super) fn section(look: &Look, patient: &Patient, standings: &Standings<'_>) -> Html {
     let title = look.say("Forms I signed at the hospital", "我在医院签署的表单");
     let forms = patient.choices.forms();
     html! {
@@ -86,8 +86,8 @@ pub(crate) fn describe(
     look: &Look,
     names: &Names,
     decision: &RecordedDecision,
-    status: Markup,
-) -> Markup {
+    status: Html,
+) -> Html {
     let kind = match decision.kind {
         DecisionKind::Objection => look.say("Objection", "拒绝"),
         DecisionKind::Withdrawal | DecisionKind::Superseded => look.say("Withdrawal", "撤回"),

@@ -1,7 +1,7 @@
 //! The codes of a patient's consents for care, and each time that a doctor has opened the records.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     OrganisationId,
     vocabulary::{Effect, Provision, Purpose},
@@ -67,7 +67,7 @@ fn obstacle<'a>(look: &Look, fault: &'a Fault) -> &'a str {
 }
 
 /// Says, before a permission is signed, which codes will follow, and leads to the first.
-pub(super) async fn promise(visit: &Visit, patient: &Patient, permit: &Provision) -> Markup {
+pub(super) async fn promise(visit: &Visit, patient: &Patient, permit: &Provision) -> Html {
     let (look, mut coming, mut obstacles) = (&**visit, Vec::new(), Vec::new());
     for to in destinations(permit) {
         match check(visit, patient, to).await {
@@ -121,7 +121,7 @@ pub(super) async fn section(
     visit: &Visit,
     patient: &Patient,
     names: &Names,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let list = format!("events?about=account/{}&kind=care.opened", patient.handle);
     let (events, now_ms) = futures::try_join!(
         visit.get::<List<Event>>(format!("{list}&limit=500")),

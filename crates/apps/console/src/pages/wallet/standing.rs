@@ -1,7 +1,7 @@
 //! Says how much of a decision is in force, and what overrules the rest. The wallet and the front
 //! desk both show it, and the rule that selects a release's patients works it out.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     state::consent::Consent,
     vocabulary::{Effect, Provision},
@@ -67,7 +67,7 @@ impl<'a> Standings<'a> {
     }
 
     /// A form with its standing, and whether any of it is in force. `record` is its number.
-    pub(crate) fn form(&self, record: &str, form: &FiledForm) -> (Markup, bool) {
+    pub(crate) fn form(&self, record: &str, form: &FiledForm) -> (Html, bool) {
         let (look, decision) = (self.look, &form.decision);
         let standing = form.undone.is_none().then(|| self.of_form(decision));
         let status = html! {
@@ -87,7 +87,7 @@ impl<'a> Standings<'a> {
     }
 
     /// The notice beside a signed consent that has no effect, wholly or in part.
-    pub(super) fn consent_note(&self, number: u32) -> Markup {
+    pub(super) fn consent_note(&self, number: u32) -> Html {
         let (look, standing) = (self.look, self.of_consent(number));
         html! {
             @if let Some(standing) = standing.filter(|standing| !standing.causes.is_empty()) {
@@ -104,7 +104,7 @@ impl<'a> Standings<'a> {
     }
 
     /// A panel for each online decision that counts, except those of the wallet's own account.
-    pub(crate) fn other_online(&self) -> Vec<Markup> {
+    pub(crate) fn other_online(&self) -> Vec<Html> {
         let mut panels = Vec::new();
         let accounts = self.choices.accounts.iter().enumerate();
         for (index, account) in accounts.skip(self.wallet.is_some().into()) {
@@ -119,7 +119,7 @@ impl<'a> Standings<'a> {
         panels
     }
 
-    fn online(&self, account: usize, consent: &Consent) -> Markup {
+    fn online(&self, account: usize, consent: &Consent) -> Html {
         let (look, standing) = (self.look, self.assessment.consent(account, consent.number));
         let force = standing.as_ref().map_or(Force::Whole, |standing| standing.force);
         let kind = match standing {
@@ -136,11 +136,11 @@ impl<'a> Standings<'a> {
     }
 
     /// What overrules a `form` or a signed consent, and what can be done about it.
-    pub(crate) fn causes(&self, standing: &Standing, form: Option<&RecordedDecision>) -> Markup {
+    pub(crate) fn causes(&self, standing: &Standing, form: Option<&RecordedDecision>) -> Html {
         html! { @for cause in &standing.causes { p .note { (self.cause(cause, form)) } } }
     }
 
-    fn cause(&self, cause: &Cause, form: Option<&RecordedDecision>) -> Markup {
+    fn cause(&self, cause: &Cause, form: Option<&RecordedDecision>) -> Html {
         let look = self.look;
         let is_refusal = form.is_some_and(|form| form.kind.effect() == Effect::Deny);
         let text = match cause {
@@ -166,7 +166,7 @@ impl<'a> Standings<'a> {
         html! { (text) }
     }
 
-    fn refusal(&self, refusal: &RecordedDecision, form: Option<&RecordedDecision>) -> Markup {
+    fn refusal(&self, refusal: &RecordedDecision, form: Option<&RecordedDecision>) -> Html {
         let (look, day) = (self.look, date(refusal));
         let kind = match refusal.kind {
             DecisionKind::Superseded => look.say("narrower consent", "范围更窄的授权"),
@@ -194,7 +194,7 @@ impl<'a> Standings<'a> {
         html! { (look.say(&en, &zh)) (advice) }
     }
 
-    fn objection(&self, account: usize, objection: u32) -> Markup {
+    fn objection(&self, account: usize, objection: u32) -> Html {
         let look = self.look;
         if let (Some(wallet), 0) = (&self.wallet, account) {
             return html! {
@@ -230,7 +230,7 @@ impl<'a> Standings<'a> {
     }
 }
 
-fn mark(look: &Look, force: Force) -> Markup {
+fn mark(look: &Look, force: Force) -> Html {
     let (tone, word) = match force {
         Force::Whole => (Tone::Good, look.say("in force", "生效中")),
         Force::Part => (Tone::Waiting, look.say("applies in part", "部分有效")),

@@ -1,6 +1,6 @@
 //! The uses of one patient's data, with recipient, purpose and consent; and the refused requests.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     Action,
     state::request::Request,
@@ -28,7 +28,7 @@ pub(super) async fn section(
     visit: &Visit,
     patient: &Patient,
     names: &Names,
-) -> Result<Markup, Fault> {
+) -> Result<Html, Fault> {
     let list = visit
         .get::<List<Event>>(format!("events?about=account/{}&limit=500", patient.handle))
         .await?;
@@ -66,7 +66,7 @@ async fn row(
     patient: &Patient,
     names: &Names,
     event: &Event,
-) -> Result<Vec<Markup>, Fault> {
+) -> Result<Vec<Html>, Fault> {
     let look = &**visit;
     let facts = &event.facts;
     let by = parts::text(event.organisation);
@@ -119,7 +119,7 @@ async fn row(
 }
 
 /// An auditor's access to rows behind a release of this patient.
-fn audit_row(look: &Look, names: &Names, event: &Event) -> Vec<Markup> {
+fn audit_row(look: &Look, names: &Names, event: &Event) -> Vec<Html> {
     let basis = look.say(
         "An auditor checked that your hospital followed the contract.",
         "审计方核查医院是否遵守了合同。",
@@ -135,7 +135,7 @@ fn audit_row(look: &Look, names: &Names, event: &Event) -> Vec<Markup> {
 }
 
 /// The consent that permitted a use, as it was then.
-fn basis(look: &Look, patient: &Patient, event: &Event, request: &Request) -> Markup {
+fn basis(look: &Look, patient: &Patient, event: &Event, request: &Request) -> Html {
     let (height, asked) = (event.height, Asked::new(request));
     let from_ms = event.time_ms;
     let used = asked.used(from_ms, event.facts.number("until_ms").unwrap_or(from_ms));

@@ -6,7 +6,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_ledger::{
     action::ConsentWithdraw,
     state::consent::MAX_TERM_MS,
@@ -123,7 +123,7 @@ fn permits_studies(given: &Given) -> bool {
     purposes.any(|purpose| !purpose.is_within(Purpose::ClinicalCare))
 }
 
-fn ending(look: &Look, names: &Names, given: &Given) -> Markup {
+fn ending(look: &Look, names: &Names, given: &Given) -> Html {
     html! {
         (sentences(look, names, &given.consent.provisions))
         p { (look.say(

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_clinical_record::tables::{set_codes, set_parent};
 use medveil_run::sheet::{SamplePatients, SheetError};
 use medveil_schema::clinical::ClinicalRole::{
@@ -32,7 +32,7 @@ pub(super) struct MeaningFields<'a> {
 }
 
 impl MeaningFields<'_> {
-    pub(super) fn render(&self) -> Markup {
+    pub(super) fn render(&self) -> Html {
         let Self { look, table, .. } = *self;
         let types = EntryType::ALL.iter().map(|it| (it.name(), it.title()));
         let entries = table.entries.unwrap_or(EntryType::Plain).name();
@@ -42,7 +42,7 @@ impl MeaningFields<'_> {
         }
     }
 
-    fn column(&self, column: &Column) -> Markup {
+    fn column(&self, column: &Column) -> Html {
         let (name, key) = (&column.name, encode(&column.name));
         let none = ("", Text::new("Shown under its own header", "按原列名显示"));
         let roles = [none].into_iter().chain(ROLES.map(|it| (it.name(), it.title())));
@@ -62,7 +62,7 @@ impl MeaningFields<'_> {
         } }
     }
 
-    fn codes(&self, header: &str) -> Markup {
+    fn codes(&self, header: &str) -> Html {
         let listed = self.table.codes.get(header).cloned().unwrap_or_default();
         let found = self.sample.codes(&self.table.file, header).into_iter().flatten();
         let meanings = CodeMeaning::all().map(|it| (it.name(), it.title()));
@@ -78,7 +78,7 @@ impl MeaningFields<'_> {
         } }
     }
 
-    fn parent(&self, header: &str) -> Markup {
+    fn parent(&self, header: &str) -> Html {
         let (look, name) = (self.look, format!("{}.parent", encode(header)));
         let current = self.table.belongs_to.get(header);
         let others = self.dictionary.tables().iter().filter(|it| it.file != self.table.file);
@@ -110,7 +110,7 @@ impl MeaningFields<'_> {
         name: &str,
         current: &str,
         options: impl Iterator<Item = (&'static str, Text)>,
-    ) -> Markup {
+    ) -> Html {
         html! {
             (form::was(name, current))
             label .field {

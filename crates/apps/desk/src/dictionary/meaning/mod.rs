@@ -5,7 +5,7 @@ mod fields;
 use std::sync::Arc;
 
 use axum::{Form, Router, extract::Path, response::Response, routing::get};
-use maud::{Markup, html};
+use maud::{Html, html};
 use medveil_clinical_record::tables::PatientPreview;
 use medveil_run::sheet::{SamplePatients, Sheet};
 use medveil_schema::{Column, Schema, Table};
@@ -28,7 +28,7 @@ pub(super) fn routes() -> Router<Desk> {
     Router::new().route("/data/{id}/meaning/{table}", get(show).post(answer))
 }
 
-pub(super) fn link(look: &Look, work: &Work, table: usize) -> Markup {
+pub(super) fn link(look: &Look, work: &Work, table: usize) -> Html {
     html! { p { a href=(work.url(&path(table))) { (title(look)) } } }
 }
 
@@ -123,7 +123,7 @@ async fn page(
     }))
 }
 
-fn preview(look: &Look, sample: &SamplePatients, dictionary: &Schema, patient: usize) -> Markup {
+fn preview(look: &Look, sample: &SamplePatients, dictionary: &Schema, patient: usize) -> Html {
     let page = PatientPreview::new(&sample.tables(dictionary, patient));
     html! { section #preview .panel {
         label .field {

@@ -108,7 +108,7 @@ fn live<K: Keeper>(months: &[Month]) {
             event.apply(&mut refusers);
         }
 
-        let list = Some(&*sent).filter(|_| !sent.is_empty());
+        let list = (!sent.is_empty()).then_some(&*sent);
         let is_delivered = keeper.deliver(export, list, &refusers);
         assert_eq!(is_delivered, sent == corrected, "the wrong list holds the release");
         if needs_steward {

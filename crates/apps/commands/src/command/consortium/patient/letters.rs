@@ -8,7 +8,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use clap::Args;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use medveil_custodian::Reader as _;
 use medveil_custodian::ledger::latest;
 use medveil_custodian::patients::{CodeKey, EnrolmentCode, tie};
@@ -111,7 +111,7 @@ pub(super) fn run(args: &LettersArgs, console: &Console) -> Result<(), Failure> 
         tie(&hospital.settings.folder, signer.chain(), hospital.id, &codes)
             .map_err(Failure::unusable)?;
     }
-    write_new(&args.out, document.0.as_bytes(), args.overwrite, true)?;
+    write_new(&args.out, document.into_string().as_bytes(), args.overwrite, true)?;
 
     if !unknown_rows.is_empty() {
         let text = console.text(
@@ -218,7 +218,7 @@ fn render(
     hospital: &str,
     wallet: &str,
     console: &Console,
-) -> Result<Markup, Failure> {
+) -> Result<Html, Failure> {
     let title = console.text("Manage your health data online", "在线管理您的健康数据");
     let steps = console.text(
         "Scan the QR code, or open this address and type the code below:",
@@ -238,11 +238,12 @@ fn render(
                 @let code = Code::from_seed((*letter.code.seed()).into()).text();
                 // Browsers do not send the fragment, so no server logs the code.
                 @let qr = QrCode::new(format!("{wallet}#{}", *code)).map_err(Failure::unusable)?;
+                @let picture = qr.render::<svg::Color<'_>>().module_dimensions(1, 1).build();
                 section {
                     p { (hospital) " · " (letter.patient) }
                     h1 { (title) }
                     p { (steps) " " (wallet) }
-                    (PreEscaped(qr.render::<svg::Color<'_>>().module_dimensions(1, 1).build()))
+                    (Html::from_already_escaped(picture))
                     p { code { (*code) } }
                     p { (warning) " " (format!("{:.10}", evidence::time(letter.until_ms))) }
                 }
