@@ -7,7 +7,7 @@ use std::fs::File;
 use std::path::Path;
 
 use arrow_array::RecordBatchReader;
-use arrow_array::ffi_stream::{ArrowArrayStreamReader, FFI_ArrowArrayStream};
+use arrow_array::ffi_stream::{FFI_ArrowArrayStream, RecordBatchStreamReader};
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use pyo3::prelude::*;
 use pyo3::types::PyCapsule;
@@ -20,13 +20,13 @@ const NAME: &CStr = c"arrow_array_stream";
 
 /// The records of a caller's table.
 pub enum Records {
-    Stream(ArrowArrayStreamReader),
+    Stream(RecordBatchStreamReader),
     /// A function that starts a query. A DuckDB connection allows only one open result.
     Query(Py<PyAny>),
 }
 
 impl Records {
-    pub fn open(self) -> Result<ArrowArrayStreamReader, Fault> {
+    pub fn open(self) -> Result<RecordBatchStreamReader, Fault> {
         match self {
             Records::Stream(stream) => Ok(stream),
             Records::Query(start) => Python::attach(|py| {
@@ -53,13 +53,13 @@ pub fn streams(tables: Vec<(String, Bound<'_, PyAny>, bool)>) -> PyResult<Vec<Ta
 }
 
 #[expect(unsafe_code, reason = "the interface passes pointers")]
-pub fn stream(capsule: &Bound<'_, PyCapsule>) -> PyResult<ArrowArrayStreamReader> {
+pub fn stream(capsule: &Bound<'_, PyCapsule>) -> PyResult<RecordBatchStreamReader> {
     let pointer = capsule.pointer_checked(Some(NAME))?.cast::<FFI_ArrowArrayStream>();
     // SAFETY: A capsule of this name holds a stream. It is moved out, and a released one is left,
     // which the capsule then does not release again.
     let stream = unsafe { FFI_ArrowArrayStream::from_raw(pointer.as_ptr()) };
     // The library's message may quote a value.
-    ArrowArrayStreamReader::try_new(stream).map_err(|_| {
+    RecordBatchStreamReader::try_new(stream).map_err(|_| {
         Fault::data("the table's columns cannot be read by Arrow's C interface").into()
     })
 }

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use arrow_array::ffi_stream::ArrowArrayStreamReader;
+use arrow_array::ffi_stream::RecordBatchStreamReader;
 use arrow_array::{RecordBatch, RecordBatchReader};
 use arrow_schema::SchemaRef;
 use medveil_run as dataset;
@@ -113,7 +113,7 @@ impl Drop for Inputs {
 
 /// Writes a table into an encrypted temporary file, and counts its records.
 pub fn file_of(
-    table: ArrowArrayStreamReader,
+    table: RecordBatchStreamReader,
     cancelled: &AtomicBool,
 ) -> Result<(Spooled, u64), Fault> {
     guarded(|| {
@@ -163,7 +163,7 @@ fn lend(
 
 /// Passes the records to `each`, at most a row group at once.
 fn each_batch(
-    table: ArrowArrayStreamReader,
+    table: RecordBatchStreamReader,
     schema: &SchemaRef,
     cancelled: &AtomicBool,
     mut each: impl FnMut(RecordBatch) -> Result<(), Fault>,

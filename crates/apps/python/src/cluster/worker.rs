@@ -7,7 +7,7 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use arrow_array::ffi_stream::ArrowArrayStreamReader;
+use arrow_array::ffi_stream::RecordBatchStreamReader;
 use medveil_deid_core::study::MasterKey;
 use medveil_run::{compare_patients, file_keys};
 use medveil_scratch::{Spool, Spooled};
@@ -59,7 +59,7 @@ impl Worker {
     pub fn serve(
         &self,
         command: &[u8],
-        table: Option<ArrowArrayStreamReader>,
+        table: Option<RecordBatchStreamReader>,
         content: &[u8],
         cancelled: &AtomicBool,
     ) -> Result<(Sent, Option<Ranked>), Fault> {

@@ -13,7 +13,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, OnceLock};
 
 use arrow_array::{Array, ArrayRef, RecordBatch};
-use arrow_schema::{Field, Schema, SchemaRef};
+use arrow_schema::{Field, Metadata, Schema, SchemaRef};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_errors::{Message, message, phrase};
 use medveil_scratch::Content;
@@ -335,7 +335,7 @@ impl<'a> ParquetSink<'a> {
 /// that of pandas has index values.
 pub(super) fn schema(columns: impl Iterator<Item = Field>) -> SchemaRef {
     Arc::new(Schema::new(
-        columns.map(|field| field.with_metadata(Default::default())).collect::<Vec<_>>(),
+        columns.map(|field| field.with_metadata(Metadata::new())).collect::<Vec<_>>(),
     ))
 }
 

@@ -231,7 +231,7 @@ fn arrow_schema(footer: &ParquetMetaData) -> Result<Schema, TableError> {
         // A continuation marker and a length may precede the message.
         let message = if bytes.starts_with(&[0xff; 4]) { bytes.get(8..)? } else { &bytes[..] };
         let schema = arrow_ipc::root_as_message(message).ok()?.header_as_schema()?;
-        Some(arrow_ipc::convert::fb_to_schema(schema))
+        arrow_ipc::convert::try_fb_to_schema(schema).ok()
     };
     guard(
         || decode().ok_or_else(|| ParquetError::General(String::new())),

@@ -390,9 +390,9 @@ fn any_edited_cell_changes_the_root_of_the_input_dropped_columns_included() {
 #[test]
 fn metadata_of_the_input_does_not_leak() {
     let field = Field::new("glucose", DataType::Int32, true);
-    let field = field.with_metadata([("hint".to_owned(), "SECRET".to_owned())].into());
+    let field = field.with_metadata([("hint".to_owned(), "SECRET".to_owned())]);
     let schema =
-        Schema::new_with_metadata(vec![field], [("pandas".to_owned(), "SECRET".to_owned())].into());
+        Schema::new_with_metadata(vec![field], [("pandas".to_owned(), "SECRET".to_owned())]);
     let records =
         RecordBatch::try_new(Arc::new(schema), vec![Arc::new(Int32Array::from(vec![5, 6]))])
             .unwrap();
