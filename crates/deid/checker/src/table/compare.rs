@@ -33,6 +33,8 @@ pub struct TableComparison<'a> {
     waiting: (SortedRecords, usize),
     /// For each entry of the dictionary, its column in the release.
     columns: Vec<Option<usize>>,
+    /// For each entry, whether its cell matters only as a value, and to no class or label.
+    is_plain: Vec<bool>,
     /// The columns of the release that no entry accounts for.
     unknown: usize,
     /// The number of derived rows that a release without decisions lacks, and that are still ahead.
@@ -90,7 +92,11 @@ impl<'a> TableComparison<'a> {
             totals.findings.proof.departures += 1;
         }
 
+        let is_plain = |at: usize| {
+            !(treatment.is_indirect(at) || table.shows_labels(at) || table.takes_lowest(at))
+        };
         TableComparison {
+            is_plain: Vec::from_iter((0..columns.len()).map(is_plain)),
             sorted: Box::new(sort.into_sorted()),
             waiting: (SortedRecords::default(), 0),
             unknown: names.len().saturating_sub(columns.iter().flatten().count()),
@@ -121,23 +127,21 @@ impl<'a> TableComparison<'a> {
             let (batch, mut next) = std::mem::take(&mut self.waiting);
             let mut cells = vec![NO_CELL; self.columns.len()];
             let mut written = vec![""; self.columns.len()];
+            let mut shown = vec![""; self.columns.len()];
             while row < block.rows() && next < batch.ends.len() {
                 let start = next.checked_sub(1).map_or(0, |last| batch.ends[last]);
                 let head = RowHead::from_bytes(&batch.leaves[next]);
-                self.read(
-                    &batch.bytes[start..batch.ends[next]],
-                    (&texts, row),
-                    &mut cells,
-                    &mut written,
-                );
+                for (cell, column) in shown.iter_mut().zip(&self.columns) {
+                    *cell = column.map_or("", |column| texts[column][row]);
+                }
+                self.read(&batch.bytes[start..batch.ends[next]], &shown, &mut cells, &mut written);
                 next += 1;
-                let shown = |at: usize| self.columns[at].map_or("", |column| texts[column][row]);
-                if self.spare > 0 && !self.table.is_same_record(&written, &shown) {
+                if self.spare > 0 && !self.table.is_same_record(&written, &|at| shown[at]) {
                     self.spare -= 1;
                     self.totals.findings.proof.unproved += 1;
                     continue;
                 }
-                self.compare(head, &cells, &written, (&texts, row));
+                self.compare(head, &cells, &written, &shown);
                 row += 1;
             }
             self.waiting = (batch, next);
@@ -187,14 +191,14 @@ impl<'a> TableComparison<'a> {
     fn read<'r>(
         &self,
         mut bytes: &'r [u8],
-        (texts, row): (&[Vec<&'r str>], usize),
+        shown: &[&'r str],
         cells: &mut [Labelled<'r>],
         written: &mut [&'r str],
     ) {
         for ColumnLayout { at, is_written, is_indirect, has_raw } in
             self.table.layout.columns.iter().copied()
         {
-            let shown = self.columns[at].map_or("", |column| texts[column][row]);
+            let shown = shown[at];
             let mut next = || match take_text(&mut bytes) {
                 // Most texts are the released one, which saves validating them.
                 text if text == shown.as_bytes() => shown,
@@ -208,16 +212,16 @@ impl<'a> TableComparison<'a> {
         }
     }
 
-    fn compare(
-        &mut self,
-        head: RowHead,
-        cells: &[Labelled<'_>],
-        written: &[&str],
-        (texts, row): (&[Vec<&str>], usize),
-    ) {
+    fn compare(&mut self, head: RowHead, cells: &[Labelled<'_>], written: &[&str], shown: &[&str]) {
         for index in 0..self.table.layout.columns.len() {
             let ColumnLayout { at, is_written, is_indirect, .. } = self.table.layout.columns[index];
-            let shown = self.columns[at].map_or("", |column| texts[column][row]);
+            let shown = shown[at];
+            // Where both texts are equal, `read` has taken the released one.
+            if is_written && self.is_plain[at] && std::ptr::eq(written[at], shown) {
+                self.totals.findings.proof.proved += 1;
+                continue;
+            }
+
             let shows_labels = self.table.shows_labels(at);
             let is_same = written[at] == shown || self.table.is_stored_as(at, written[at], shown);
 

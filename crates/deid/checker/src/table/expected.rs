@@ -110,22 +110,19 @@ impl Block<'_> {
         self.count_outcomes(&is_released, &|at| rewritten[at].as_ref().unwrap_or(last(at)), totals);
         self.count_noise(&derived, &is_released, totals);
 
+        let raw = Vec::from_iter(self.variables.iter().map(Values::raw));
+        let mut waiting = Vec::new();
+        for &ColumnLayout { at, is_written, is_indirect, has_raw } in &self.table.layout.columns {
+            waiting.extend(is_written.then(|| written(at)));
+            if is_indirect {
+                waiting.extend([&derived.columns[at], last(at)]);
+            }
+            waiting.extend(has_raw.then(|| &raw[at]));
+        }
+
         let mut rows = ExpectedRows::default();
         for row in (0..self.records.len()).filter(|row| is_released[*row]) {
-            for ColumnLayout { at, is_written, is_indirect, has_raw } in
-                self.table.layout.columns.iter().copied()
-            {
-                if is_written {
-                    push_text(&mut rows.bytes, written(at).get(row));
-                }
-                if is_indirect {
-                    push_text(&mut rows.bytes, derived.columns[at].get(row));
-                    push_text(&mut rows.bytes, last(at).get(row));
-                }
-                if has_raw {
-                    push_text(&mut rows.bytes, self.variables[at].text(row));
-                }
-            }
+            waiting.iter().for_each(|values| push_text(&mut rows.bytes, values.get(row)));
             rows.ends.push(rows.bytes.len());
             let has_earlier_labels = self.decisions[row].contains(&Decision::EarlierLabels);
             let (record, patient) = (self.records[row], derived.patients[row]);
