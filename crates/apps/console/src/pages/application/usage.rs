@@ -109,7 +109,8 @@ pub(super) fn fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Html 
         @if !undertakings(terms).is_empty() {
             (tick("accept", look.say("I accept these terms", "我承诺遵守以上条款")))
         }
-        details open[["class", "epsilon"].iter().any(|it| !parts::is_empty(&checked.fault(it)))] {
+        @let faults = [checked.fault("class"), checked.fault("epsilon")];
+        details open[!faults.iter().all(parts::is_empty)] {
             summary { (look.say("Advanced options", "高级选项")) }
             (checked.checks("class", look.say("Data classes", "数据类别"), classes))
             @if terms.epsilon.per_request > 0 && (offer.answers.is_none() || offer.needs_noise()) {
