@@ -5,11 +5,17 @@
 //! are looked up first, and all others are skipped. The bytes need not have been validated:
 //! malformed JSON meets no criteria, and the walk refuses it later.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
 use crate::model::Model;
 use crate::path::{Comparison, Criteria, Literal};
 use crate::scan;
+
+/// The names of the members that criteria test, each with whether its value matters. Of the others
+/// they only ask whether they exist.
+pub(super) type DecidingMembers = BTreeMap<String, bool>;
 
 impl Criteria {
     /// Whether the node meets the criteria.
@@ -36,16 +42,18 @@ impl Criteria {
         }
     }
 
-    /// Adds the names of the members that decide; `false` if the whole node decides.
-    pub(super) fn members<'a>(&'a self, names: &mut Vec<&'a str>) -> bool {
+    /// Adds the members that decide; `false` if the whole node decides.
+    pub(super) fn members(&self, members: &mut DecidingMembers) -> bool {
         match self {
             Criteria::And(parts) | Criteria::Or(parts) => {
-                parts.iter().all(|part| part.members(names))
+                parts.iter().all(|part| part.members(members))
             }
-            Criteria::Not(part) => part.members(names),
+            Criteria::Not(part) => part.members(members),
             Criteria::Exists(path) | Criteria::Compare(path, ..) | Criteria::Any(path, _) => {
-                names.extend(path.first().map(String::as_str));
-                !path.is_empty()
+                let Some(name) = path.first() else { return false };
+                let reads_value = !matches!(self, Criteria::Exists(_)) || path.len() > 1;
+                *members.entry(name.clone()).or_default() |= reads_value;
+                true
             }
         }
     }

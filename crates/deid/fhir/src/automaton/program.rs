@@ -1,6 +1,7 @@
 //! The compiled rules, and the positions in their paths that a node reaches.
 
 use super::index;
+use crate::criteria::DecidingMembers;
 use crate::model::{Model, TypeId};
 use crate::path::{Criteria, Path, Step};
 
@@ -185,8 +186,8 @@ impl Program {
 
     /// The names of the node's members that decide about these positions, sorted; `None` if the
     /// whole node decides.
-    pub(super) fn deciding(&self, pending: &[u32]) -> Option<Vec<String>> {
-        let mut names = Vec::new();
+    pub(super) fn deciding(&self, pending: &[u32]) -> Option<DecidingMembers> {
+        let mut names = DecidingMembers::new();
         for at in pending {
             // Criteria may follow others at the same node.
             let here = self.steps[*at as usize..].iter().take_while(|step| {
@@ -200,9 +201,7 @@ impl Program {
                 }
             }
         }
-        names.sort_unstable();
-        names.dedup();
-        Some(names.into_iter().map(str::to_owned).collect())
+        Some(names)
     }
 }
 
