@@ -214,11 +214,9 @@ pub enum Match {
 impl Match {
     /// Like [`Match::matches_column`], with a pattern that names the column as `table.column`.
     pub fn matches_in_table(&self, file: &str, name: &str, kind: Option<Kind>) -> bool {
+        let Match::Column(pattern) = self else { return self.matches_column(name, kind) };
         let table = medveil_schema::table_name(file);
-        let qualified = match self {
-            Match::Column(pattern) if !table.is_empty() => pattern.strip_prefix(table),
-            _ => None,
-        };
+        let qualified = pattern.strip_prefix(table).filter(|_| !table.is_empty());
         let column = qualified.and_then(|rest| rest.strip_prefix('.'));
         self.matches_column(name, kind)
             || column.is_some_and(|column| glob(&cell::header(column), &cell::header(name)))

@@ -366,6 +366,10 @@ fn with_digits(text: &str) -> Cow<'_, str> {
 /// Reads a month by its name in another language, or in English with more words around it:
 /// `Fri, Nov 2nd 1973`, `28-OCT-55`, Oracle's `28-10月-55`, SAS's `28OCT1955:08:30:00`.
 fn by_month(text: &str, newest: i32) -> Option<Local> {
+    // Every number that is examined comes here, and has no word for a month.
+    if !text.contains(char::is_alphabetic) {
+        return None;
+    }
     if let Some((date, time)) = text.split_once(':')
         && matches!(date.len(), 7 | 9)
         && date.bytes().all(|byte| byte.is_ascii_alphanumeric())
