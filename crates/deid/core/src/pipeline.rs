@@ -34,6 +34,13 @@ impl Width {
                 .saturating_add(1),
         }
     }
+
+    /// The same for a source that has no more than so many items.
+    #[must_use]
+    pub fn for_items(self, items: usize) -> Self {
+        let items = NonZeroUsize::new(items).unwrap_or(NonZeroUsize::MIN);
+        Width { threads: self.threads.min(items), in_flight: self.in_flight.min(items) }
+    }
 }
 
 /// Applies `work` to the items of `source`, and passes the results to `sink` in order.
@@ -42,7 +49,7 @@ impl Width {
 /// The first failure in source order. All results before it have reached the sink.
 pub fn run<I, O, E>(
     width: Width,
-    source: impl FnMut() -> Result<Option<I>, E> + Send,
+    mut source: impl FnMut() -> Result<Option<I>, E> + Send,
     work: impl Fn(I) -> Result<O, E> + Sync,
     mut sink: impl FnMut(O) -> Result<(), E>,
 ) -> Result<(), E>
@@ -51,6 +58,14 @@ where
     O: Send,
     E: Send,
 {
+    // With one item at a time nothing overlaps, and threads would cost more than a small table.
+    if width.in_flight == NonZeroUsize::MIN {
+        while let Some(item) = source()? {
+            sink(work(item)?)?;
+        }
+        return Ok(());
+    }
+
     let source = Mutex::new(source);
     let results: Vec<_> = (0..width.in_flight.get()).map(|_| Mutex::new(None)).collect();
     let mut failure = None;
