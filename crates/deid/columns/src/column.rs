@@ -1,7 +1,5 @@
 //! A column as its distinct values, with a code for each row.
 
-use std::ops::Range;
-
 use arrow_array::{Array, StringArray};
 use arrow_buffer::ScalarBuffer;
 
@@ -36,17 +34,10 @@ impl EncodedColumn {
         self.distinct().collect()
     }
 
-    /// The texts of all codes, one after the other.
-    #[inline]
-    pub fn value_bytes(&self) -> &[u8] {
-        self.values.value_data()
-    }
-
-    /// The place of a row's text in [`value_bytes`](Self::value_bytes).
-    #[inline]
-    pub fn place(&self, row: usize) -> Range<usize> {
-        let (offsets, code) = (self.values.value_offsets(), self.codes[row] as usize);
-        offsets[code] as usize..offsets[code + 1] as usize
+    /// The texts of all codes one after the other, and the offsets that bound them.
+    pub fn joined_values(&self) -> (&[u8], impl Iterator<Item = usize>) {
+        let offsets = self.values.value_offsets().iter().map(|offset| *offset as usize);
+        (self.values.value_data(), offsets)
     }
 
     /// The text of a row.
@@ -89,8 +80,9 @@ impl EncodedColumn {
         self.codes.iter().filter(|code| **code == EMPTY_CODE).count()
     }
 
+    /// The same as [`values`](Self::values), one after the other.
     #[inline]
-    fn distinct(&self) -> impl Iterator<Item = &str> {
+    pub fn distinct(&self) -> impl Iterator<Item = &str> {
         (0..self.values.len()).map(|code| self.values.value(code))
     }
 }

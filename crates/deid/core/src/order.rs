@@ -195,7 +195,7 @@ impl<'a> Outgoing<'a> {
             let shared_bits = shuffle.buckets.len().ilog2();
             let (mut buckets, store) = (shuffle.buckets.into_iter(), shuffle.store);
             pipeline::run(
-                Width { threads, in_flight: threads.saturating_add(1) },
+                Width { threads, in_flight: threads.saturating_add(1) }.for_items(buckets.len()),
                 || Ok(buckets.next()),
                 |bucket: Bucket| bucket.into_sorted(store.as_ref(), &shuffle.opening, shared_bits),
                 |sorted| {
@@ -215,10 +215,20 @@ impl<'a> Outgoing<'a> {
     }
 }
 
+impl SortedRecords {
+    /// The bytes of the record with this index.
+    #[inline]
+    pub fn record(&self, at: usize) -> &[u8] {
+        let start = at.checked_sub(1).map_or(0, |before| self.ends[before]);
+        &self.bytes[start..self.ends[at]]
+    }
+}
+
 impl<'a> RankSort<'a> {
-    /// The records have about `size` bytes, of which at most `memory` are held.
-    pub fn new(size: u64, memory: usize, scratch: &'a Scratch<'a>) -> Self {
-        RankSort(Shuffle::new(size, memory, Some(scratch)))
+    /// The records have about `size` bytes, of which at most `memory` are held. Without `scratch`,
+    /// all are held in memory.
+    pub fn new(size: u64, memory: usize, scratch: Option<&'a Scratch<'a>>) -> Self {
+        RankSort(Shuffle::new(size, memory, scratch))
     }
 
     /// Ranks must be spread evenly over their range. Each record keeps its `leaf`.

@@ -1,6 +1,7 @@
 //! The scanner. It counts every cell exactly, examines a sample of them, and merges the results of
 //! parts.
 
+use std::cell::RefCell;
 use std::collections::HashMap;
 use std::fmt;
 
@@ -61,19 +62,6 @@ impl TableScanner {
     /// A scanner for a later part of a table. It samples from the start.
     pub fn continuing(header: &[&str], options: Options) -> Self {
         Self::new(header, Options { head: 0, ..options })
-    }
-
-    /// Takes over what another part found out about single values, so that these need not be read
-    /// again. It changes no result.
-    pub fn remember(&mut self, readings: Readings) {
-        for (column, seen) in self.columns.iter_mut().zip(readings.0) {
-            column.seen = seen;
-        }
-    }
-
-    /// Gives away what was found out about single values.
-    pub fn readings(&mut self) -> Readings {
-        Readings(self.columns.iter_mut().map(|column| std::mem::take(&mut column.seen)).collect())
     }
 
     /// Adds a row. Missing columns count as empty, and cells beyond the header are ignored.
@@ -203,15 +191,9 @@ struct ColumnScanner {
     /// counts as if it occurred once.
     frequencies: HashMap<u64, u64, FixedState>,
     beyond: u64,
-    /// The results for recent values, by the low bits of their hash. They make columns with few
-    /// values very cheap.
-    seen: Vec<Option<Seen>>,
 }
 
-/// The findings for recent values of each column.
-#[derive(Default)]
-pub struct Readings(Vec<Vec<Option<Seen>>>);
-
+/// What a value shows by itself, in any column.
 #[derive(Clone, Copy)]
 struct Seen {
     hash: u64,
@@ -219,7 +201,13 @@ struct Seen {
     inside: KindSet,
 }
 
-const SEEN: usize = 1024;
+thread_local! {
+    /// Recent values of all columns, by the low bits of their hash. A value that recurs is read
+    /// once, and the memory does not grow with the columns.
+    static RECENT: RefCell<Vec<Option<Seen>>> = RefCell::new(vec![None; SEEN]);
+}
+
+const SEEN: usize = 1 << 14;
 const FREQUENCIES: usize = 1 << 15;
 
 impl ColumnScanner {
@@ -242,7 +230,6 @@ impl ColumnScanner {
             times: 0,
             frequencies: HashMap::default(),
             beyond: 0,
-            seen: Vec::new(),
         }
     }
 
@@ -278,23 +265,7 @@ impl ColumnScanner {
 
     #[inline(never)]
     fn examine(&mut self, value: &[u8], hash: u64) {
-        if self.seen.is_empty() {
-            self.seen = vec![None; SEEN];
-        }
-        let slot = hash as usize % SEEN;
-        let seen = match self.seen[slot] {
-            Some(seen) if seen.hash == hash => seen,
-            _ => {
-                let text = String::from_utf8_lossy(value);
-                let text = cell::text(&text);
-                if cell::is_missing(&text) {
-                    return;
-                }
-                let seen = Seen { hash, reading: Reading::of(&text), inside: inside(&text) };
-                self.seen[slot] = Some(seen);
-                seen
-            }
-        };
+        let Some(seen) = Seen::of(value, hash) else { return };
         self.examined += 1;
         let Reading { checked, typical, plausible, number, date } = seen.reading;
         self.checked.add(checked);
@@ -376,6 +347,24 @@ impl ColumnScanner {
         let listed: f64 = counts.iter().map(|count| term(*count as f64)).sum();
         // Adding zero turns the negative zero of a constant column into zero.
         round(listed + self.beyond as f64 * term(1.0)) + 0.0
+    }
+}
+
+impl Seen {
+    /// `None` for a mark of a missing value.
+    fn of(value: &[u8], hash: u64) -> Option<Seen> {
+        let slot = hash as usize % SEEN;
+        if let Some(seen) = RECENT.with_borrow(|all| all[slot].filter(|seen| seen.hash == hash)) {
+            return Some(seen);
+        }
+        let text = String::from_utf8_lossy(value);
+        let text = cell::text(&text);
+        if cell::is_missing(&text) {
+            return None;
+        }
+        let seen = Seen { hash, reading: Reading::of(&text), inside: inside(&text) };
+        RECENT.with_borrow_mut(|all| all[slot] = Some(seen));
+        Some(seen)
     }
 }
 

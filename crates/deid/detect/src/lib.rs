@@ -60,7 +60,7 @@ mod score;
 mod statistics;
 mod value;
 
-pub use column::{Options, Readings, TableScanner, Thoroughness};
+pub use column::{Options, TableScanner, Thoroughness};
 pub use finding::{ColumnFinding, Evidence, Fact, Language, Statistics};
 pub use hidden::{
     SHORTEST_HIDDEN, hidden_identifier, holds_values, labelled_identifier, may_hide, names_values,

@@ -1,8 +1,5 @@
 //! Counts what finally became of the values of each column, in every format.
 
-use std::borrow::Cow;
-use std::ops::Range;
-
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::account::{Entry, Outcome, Outcomes};
 use medveil_deid_core::code::calendar::Date;
@@ -15,18 +12,13 @@ use medveil_schema::ValueType;
 use crate::block::{CodedColumn, RecordBlock, RecordKeys};
 use crate::layout::{Column, Grain, Layout, Role};
 use crate::record::read_date;
+use crate::row_states::{HIDDEN, IGNORED, NEWCOMER, RowStates, WITHHELD, add, outcome};
 
 /// After so many records of a table, errors are measured on only one in [`STRIDE`].
 const ALL_RECORDS: u64 = 1 << 14;
 const STRIDE: u64 = 17;
 
 const DAYS_IN_YEAR: f64 = 365.25;
-
-/// The bits of a cell's state: all that decides how it counts, besides its texts.
-const WITHHELD: u8 = 1;
-const HIDDEN: u8 = 2;
-const NEWCOMER: u8 = 4;
-const IGNORED: u8 = 8;
 
 /// What a run's account measures.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
@@ -109,20 +101,14 @@ impl TableAccount {
             }
         }
 
-        let runs = runs_by_state(&of_records);
+        let states = RowStates::new(of_records);
         let entries = layout.columns.iter().zip(&block.columns).map(|(column, cells)| {
-            let mut states = Cow::from(&of_records);
-            for row in cells.hidden_rows.iter().filter(|row| **row <= last.row) {
-                states.to_mut()[*row] |= HIDDEN;
-            }
-            let mut entry = match &states {
-                Cow::Borrowed(_) => count_outcomes(cells, &runs),
-                Cow::Owned(states) => count_outcomes(cells, &runs_by_state(states)),
-            };
+            let states = states.in_column(cells);
+            let mut entry = states.count_codes(cells);
             let is_time =
                 matches!(column.kind, Some(Kind::Age | Kind::BirthDate | Kind::EventDate));
             if is_time || is_measure(column) {
-                let rows = compared.iter().map(|row| (*row, states[*row]));
+                let rows = compared.iter().map(|row| (*row, states.get(*row)));
                 add_errors(&mut entry, cells, rows, |cell| terms.error(column, cell));
             }
             entry
@@ -134,53 +120,6 @@ impl TableAccount {
         self.0.resize_with(self.0.len().max(other.0.len()), Entry::default);
         self.0.iter_mut().zip(other.0).for_each(|(sum, more)| *sum += more);
     }
-}
-
-/// The runs of rows in each state that counts.
-type StateRuns = [Vec<Range<usize>>; IGNORED as usize];
-
-fn runs_by_state(states: &[u8]) -> StateRuns {
-    let (mut all, mut start) = (StateRuns::default(), 0);
-    for run in states.chunk_by(u8::eq) {
-        if let Some(own) = all.get_mut(usize::from(run[0])) {
-            own.push(start..start + run.len());
-        }
-        start += run.len();
-    }
-    all
-}
-
-/// Counts the rows of each code in each state, and then judges the codes.
-fn count_outcomes(cells: &CodedColumn<'_>, runs: &StateRuns) -> Entry {
-    let mut entry = Entry::default();
-    for (state, runs) in (0..).zip(runs).filter(|(_, runs)| !runs.is_empty()) {
-        let mut by_code = vec![0_u32; cells.pairs.len()];
-        for run in runs {
-            // Neighbouring rows often share a code, and each increment would wait for the last.
-            let (eights, rest) = cells.codes[run.clone()].as_chunks::<8>();
-            for codes in eights {
-                if *codes == [codes[0]; 8] {
-                    by_code[codes[0] as usize] += 8;
-                } else {
-                    codes.iter().for_each(|code| by_code[*code as usize] += 1);
-                }
-            }
-            rest.iter().for_each(|code| by_code[*code as usize] += 1);
-        }
-        let mut outcomes = Outcomes::default();
-        for (cell, rows) in cells.pairs.iter().zip(by_code).filter(|(_, rows)| *rows > 0) {
-            *match outcome(*cell, state) {
-                Outcome::Absent => &mut outcomes.absent,
-                Outcome::Exact => &mut outcomes.exact,
-                Outcome::Changed => &mut outcomes.changed,
-                Outcome::Suppressed => &mut outcomes.suppressed,
-                Outcome::Emptied => &mut outcomes.emptied,
-                Outcome::Withheld => &mut outcomes.withheld,
-            } += u64::from(rows);
-        }
-        add(&mut entry, outcomes, state);
-    }
-    entry
 }
 
 /// Adds the errors of some rows, which come with their states.
@@ -205,19 +144,6 @@ fn add_errors(
         });
         add(entry, *outcomes, state);
     }
-}
-
-fn add(entry: &mut Entry, outcomes: Outcomes, state: u8) {
-    entry.all += outcomes;
-    if state & NEWCOMER != 0 {
-        entry.newcomers += outcomes;
-    }
-}
-
-#[inline]
-fn outcome([raw, released]: [&str; 2], state: u8) -> Outcome {
-    let released = if state & HIDDEN == 0 { released } else { "" };
-    Outcome::of(raw, (state & WITHHELD == 0).then_some(released))
 }
 
 fn is_measure(column: &Column) -> bool {

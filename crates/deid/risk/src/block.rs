@@ -46,8 +46,9 @@ pub struct CodedColumn<'a> {
 }
 
 impl<'a> CodedColumn<'a> {
+    /// The raw and the released text of a row.
     #[inline]
-    pub(crate) fn cell(&self, row: usize) -> [&'a str; 2] {
+    pub fn cell(&self, row: usize) -> [&'a str; 2] {
         self.pairs[self.codes[row] as usize]
     }
 }

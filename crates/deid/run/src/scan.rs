@@ -83,7 +83,13 @@ pub fn scan_extract(
         }
     })?;
     let given = &declared.described_tables();
-    let search = VariableSearch { purpose: Purpose::Scan, plan: None, given, remembered: &[] };
+    let search = VariableSearch {
+        purpose: Purpose::Scan,
+        plan: None,
+        given,
+        confirmed: None,
+        remembered: &[],
+    };
     search.run(&mut inputs.sources, &|source| source.job(job), &mut inference, &mut samples)?;
     let tables = InputTables::new(&inputs.sources, |source| source.job(job));
     let fitted = FittedDictionary::new(None, (given, &[]), &inputs.sources, &samples);

@@ -34,6 +34,8 @@ pub(super) struct InputTables<'a> {
     relies_on_shift: bool,
     /// Whether identifiers may wait on the disk while the index is built.
     spills_identifiers: bool,
+    /// The dictionary whose confirmed columns are not guessed again.
+    confirmed: Option<&'a Schema>,
 }
 
 impl<'a> InputTables<'a> {
@@ -50,6 +52,7 @@ impl<'a> InputTables<'a> {
             born_by: None,
             relies_on_shift: false,
             spills_identifiers: false,
+            confirmed: None,
         }
     }
 
@@ -67,6 +70,11 @@ impl<'a> InputTables<'a> {
     /// For a caller that will [spill](crate::record_store::complete) the identifiers of the index.
     pub(super) fn spilling_identifiers(self, spills_identifiers: bool) -> Self {
         InputTables { spills_identifiers, ..self }
+    }
+
+    /// For a release, which tests what a person has `confirmed`, and does not guess it again.
+    pub(super) fn trusting(self, confirmed: Option<&'a Schema>) -> Self {
+        InputTables { confirmed, ..self }
     }
 
     pub(super) fn infer(
@@ -105,7 +113,10 @@ impl<'a> InputTables<'a> {
                     classify(previous);
                     self.head(at + 1)
                 },
-                || findings.map(|findings| profile_from(source, findings, None, job)).transpose(),
+                || {
+                    let known = (None, self.confirmed);
+                    findings.map(|findings| profile_from(source, findings, known, job)).transpose()
+                },
             );
             previous = read?.map(|profile| (*source, job, profile));
             head = next_head;
@@ -283,20 +294,21 @@ fn kept_columns(table: &Table, plan: Option<&Plan>) -> Vec<bool> {
     kept.collect()
 }
 
-/// Samples the variables of one table; `None` if it is malformed.
+/// Samples the variables of one table; `None` if it is malformed. `known` has the profile of its
+/// own columns, and the dictionary whose confirmed columns are not guessed again.
 pub(super) fn profile(
     source: &Source,
-    first: Option<FirstProfile>,
+    known: (Option<FirstProfile>, Option<&Schema>),
     job: &Job<'_>,
 ) -> Result<Option<Profile>, DatasetError> {
     let findings = tolerate(source, crate::kinds::for_profile(source, job))?;
-    findings.map(|findings| profile_from(source, findings, first, job)).transpose()
+    findings.map(|findings| profile_from(source, findings, known, job)).transpose()
 }
 
 fn profile_from(
     source: &Source,
     findings: Vec<ColumnFinding>,
-    first: Option<FirstProfile>,
+    (first, confirmed): (Option<FirstProfile>, Option<&Schema>),
     job: &Job<'_>,
 ) -> Result<Profile, DatasetError> {
     let variables = source.located.as_ref().filter(|_| source.shape.is_some());
@@ -321,6 +333,9 @@ fn profile_from(
         }
     };
     let mut profile = profile.with_labels(source.labels().clone());
+    if let Some(entry) = confirmed.and_then(|schema| schema.table(source.input_name())) {
+        profile.confirm(entry);
+    }
     match (source.spread(), variables) {
         (Some(spread), None) => spread.profile(&mut profile).map_err(cluster::failed)?,
         (Some(spread), Some(located)) => {

@@ -101,7 +101,10 @@ impl Verdict {
 
 impl Draft {
     pub(crate) fn position(&self, name: &str) -> Option<usize> {
-        self.fields.iter().position(|field| cell::same_header(&field.verdict.column.name, name))
+        let names = || self.fields.iter().map(|field| &field.verdict.column.name);
+        // Comparing loosely is slow, and a wide table asks for each of its columns.
+        let exact = names().position(|own| own == name);
+        exact.or_else(|| names().position(|own| cell::same_header(own, name)))
     }
 
     pub(crate) fn declare(&mut self, table: &Table) -> Result<(), SchemaError> {

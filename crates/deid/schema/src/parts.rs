@@ -10,6 +10,7 @@ use std::sync::Arc;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::Kind;
+use smol_str::SmolStr;
 
 use crate::common_dates::DayCounts;
 use crate::identifiers::FILTER_WORDS;
@@ -27,8 +28,8 @@ use crate::{Cells, Column, Identifiers, Index, Indexer, PatientRecords, Profile,
 /// The samples of one partition.
 #[derive(BorshSerialize, BorshDeserialize)]
 pub struct ProfilePart {
-    values: Vec<Sample<(String, u64)>>,
-    cells: Vec<Vec<String>>,
+    values: Vec<Sample<(SmolStr, u64)>>,
+    cells: Vec<Vec<SmolStr>>,
     dictionary: Option<Dictionary>,
     items: Vec<Item>,
 }

@@ -2,14 +2,18 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use medveil_detect::{ColumnFinding, Options, TableScanner};
 use medveil_identifiers::cell;
+use smol_str::SmolStr;
 
 use crate::items::Items;
+use crate::model::ValueType;
 use crate::model::{Column, Table};
 use crate::redcap::Dictionary;
 use crate::sample::{Sample, hash};
+use crate::text;
 use crate::variables::Place;
 
 /// A block of rows as text.
@@ -49,6 +53,8 @@ pub struct Profile {
     pub(crate) stride: usize,
     /// The columns that came complete from a [`FirstProfile`].
     pub(crate) adopted: BTreeSet<usize>,
+    /// What a person has confirmed of some columns, by position.
+    pub(crate) confirmed: BTreeMap<usize, Column>,
 }
 
 /// The samples of a file's own columns, kept for the profile of its variables.
@@ -60,9 +66,11 @@ pub struct FirstProfile {
 pub(crate) struct ColumnProfile {
     pub(crate) finding: ColumnFinding,
     /// Distinct values with their counts.
-    pub(crate) values: Sample<(String, u64)>,
+    pub(crate) values: Sample<(SmolStr, u64)>,
     /// The cells of evenly spaced rows; empty if missing.
-    pub(crate) cells: Vec<String>,
+    pub(crate) cells: Vec<SmolStr>,
+    /// The numbers among the values, once the sample is complete. Many tests ask for them.
+    numbers: OnceLock<Vec<f64>>,
 }
 
 impl Profile {
@@ -70,8 +78,7 @@ impl Profile {
     pub fn new(file: &str, findings: Vec<ColumnFinding>) -> Profile {
         let dictionary = Dictionary::recognise(&findings);
         let items = Items::new(&findings);
-        let column =
-            |finding| ColumnProfile { finding, values: Sample::new(VALUES), cells: Vec::new() };
+        let column = |finding| ColumnProfile::new(finding, Sample::new(VALUES));
         let columns = findings.into_iter().map(column).collect();
         Profile {
             file: file.to_owned(),
@@ -83,6 +90,7 @@ impl Profile {
             rows: 0,
             stride: 1,
             adopted: BTreeSet::new(),
+            confirmed: BTreeMap::new(),
         }
     }
 
@@ -109,10 +117,36 @@ impl Profile {
         }
     }
 
-    /// The columns that are not [adopted](Profile::adopt), with the detector's proposals.
+    /// Notes the columns that a person has confirmed in the table's `entry`. A release tests their
+    /// claims, so it need not guess what they are.
+    pub fn confirm(&mut self, entry: &Table) {
+        let claims = entry.columns.iter().filter(|column| column.is_confirmed_by_person());
+        let claims = BTreeMap::from_iter(claims.map(|column| (&column.name, column)));
+        for (at, column) in self.columns.iter().enumerate() {
+            let name = self.located.get(at).map_or(&column.finding.name, |entry| &entry.name);
+            self.confirmed.extend(claims.get(name).map(|claim| (at, (*claim).clone())));
+        }
+    }
+
+    /// The columns that are neither [adopted](Profile::adopt) nor [confirmed](Profile::confirm),
+    /// with the detector's proposals.
     pub fn unread_columns(&self) -> impl Iterator<Item = (usize, &ColumnFinding)> {
         let findings = self.columns.iter().map(|column| &column.finding).enumerate();
-        findings.filter(|(at, _)| !self.adopted.contains(at))
+        findings.filter(|(at, _)| !self.adopted.contains(at) && !self.confirmed.contains_key(at))
+    }
+
+    /// The confirmed meaning of a column of numbers, without the confirmation itself. Other
+    /// columns are still judged, since any of them may name the items of a long table.
+    pub(crate) fn confirmed_number(&self, at: usize) -> Option<Column> {
+        let claim =
+            self.confirmed.get(&at).filter(|claim| claim.value_type == ValueType::Number)?;
+        Some(Column {
+            name: self.columns[at].finding.name.clone(),
+            value_type: claim.value_type,
+            kind: claim.kind,
+            of: claim.of.clone(),
+            ..Column::default()
+        })
     }
 
     /// Adds the next block.
@@ -155,6 +189,10 @@ impl Profile {
 }
 
 impl ColumnProfile {
+    fn new(finding: ColumnFinding, values: Sample<(SmolStr, u64)>) -> ColumnProfile {
+        ColumnProfile { finding, values, cells: Vec::new(), numbers: OnceLock::new() }
+    }
+
     /// Adds the [dictionary](Cells::dictionary) of a block.
     fn add_values(&mut self, texts: &[&str], codes: &[u32]) {
         /// So many searches of the codes are faster than counting all of them.
@@ -187,11 +225,25 @@ impl ColumnProfile {
         self.texts().filter(|text| test(text)).count() * 100 / self.values.entries.len().max(1)
     }
 
-    /// The same for a slow test, over a few values.
+    /// The sampled distinct values that are numbers, in no order.
+    pub(crate) fn numbers(&self) -> impl Iterator<Item = f64> {
+        let numbers = self.numbers.get_or_init(|| self.texts().filter_map(text::number).collect());
+        numbers.iter().copied()
+    }
+
+    /// The percentage of distinct values that are numbers and pass a test.
+    pub(crate) fn percent_of_numbers(&self, test: impl Fn(f64) -> bool) -> usize {
+        self.numbers().filter(|number| test(*number)).count() * 100
+            / self.values.entries.len().max(1)
+    }
+
+    /// The percentage for a slow test, over a few values.
     pub(crate) fn rough_percent(&self, test: impl Fn(&str) -> bool) -> usize {
         let mut entries: Vec<_> = self.values.entries.iter().collect();
-        entries.sort_unstable_by_key(|(hash, _)| **hash);
-        entries.truncate(48);
+        if entries.len() > FEW_VALUES {
+            entries.select_nth_unstable_by_key(FEW_VALUES, |(hash, _)| **hash);
+            entries.truncate(FEW_VALUES);
+        }
         entries.iter().filter(|(_, (text, _))| test(text)).count() * 100 / entries.len().max(1)
     }
 
@@ -207,8 +259,7 @@ impl ColumnProfile {
 
     /// A copy with few values and no rows.
     pub(crate) fn glimpse(&self) -> ColumnProfile {
-        let values = self.values.thinned(64);
-        ColumnProfile { finding: self.finding.clone(), values, cells: Vec::new() }
+        ColumnProfile::new(self.finding.clone(), self.values.thinned(64))
     }
 
     /// A hash of each sampled cell; `None` if it is missing.
@@ -259,11 +310,13 @@ pub(crate) fn loose_hash(text: &str) -> u64 {
 }
 
 /// The normalised start of a cell; empty for a null marker.
-fn excerpt(text: &str) -> String {
+fn excerpt(text: &str) -> SmolStr {
     let text = cell::text(&text[..text.floor_char_boundary(256)]);
-    if cell::is_missing(&text) { String::new() } else { text.into_owned() }
+    if cell::is_missing(&text) { SmolStr::default() } else { SmolStr::new(text) }
 }
 
+/// A slow test sees so many values: those with the lowest hashes.
+const FEW_VALUES: usize = 48;
 pub(crate) const VALUES: usize = 1024;
 pub(crate) const ROWS: usize = 1024;
 

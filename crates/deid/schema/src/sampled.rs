@@ -1,12 +1,14 @@
 //! The samples of a profile, for checks that must not depend on the inferred schema.
 
+use smol_str::SmolStr;
+
 use crate::profile::Profile;
 
 /// The samples of one column. They hold patient data.
 pub struct SampledColumn<'a> {
     pub name: &'a str,
     /// The cells of evenly spaced rows; empty if missing.
-    pub cells: &'a [String],
+    pub cells: &'a [SmolStr],
     /// Distinct values as hash, text and count, sorted by hash.
     pub values: Vec<(u64, &'a str, u64)>,
     /// `values` has exactly the values whose hash has this many leading zeros or more.

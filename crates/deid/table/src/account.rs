@@ -5,11 +5,12 @@ use std::ops::AddAssign;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_decisions::{Decision, Emptied, RecordDecisions, Withheld};
-use medveil_deid_core::account::{Outcome, Outcomes};
+use medveil_deid_core::account::Outcomes;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::cell::is_missing;
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::study::NoiseKey;
+use medveil_risk::{CodedColumn, RowStates};
 use medveil_treatment::BoundColumn;
 use medveil_treatment::labels::NO_DATE;
 
@@ -68,11 +69,10 @@ pub(crate) fn count_rewritten(
     done: &TransformedBlock,
     accounts: &mut [ColumnAccount],
 ) {
-    let block = FinalBlock { binding, rows: source, done, hidden: &[] };
-    for at in
-        (0..source.columns.len()).filter(|at| binding.is_rewritten(*at) && binding.is_written(*at))
-    {
-        accounts[at].outcomes = block.outcomes_by_row(at);
+    let rewritten = (0..source.columns.len()).filter(|at| binding.is_rewritten(*at));
+    for at in rewritten.filter(|at| binding.is_written(*at)) {
+        let column = done.coded_column(binding, source, &[0..source.rows()], at);
+        accounts[at].outcomes = RowStates::of_release(&done.dropped).count(&column).all;
     }
 }
 
@@ -102,15 +102,11 @@ impl Reasons {
 }
 
 impl FinalBlock<'_> {
-    pub(crate) fn accounts(&self) -> Vec<ColumnAccount> {
-        let has_gaps = self.done.dropped.contains(&true) || !self.hidden.is_empty();
-        let columns = (0..self.binding.columns.len()).map(|at| ColumnAccount {
-            outcomes: match &self.done.columns[at] {
-                None if !has_gaps => self.outcomes_by_value(at),
-                _ => self.outcomes_by_row(at),
-            },
-            invalid: self.done.invalid[at],
-            screened: 0,
+    /// The account of each of its `columns`.
+    pub(crate) fn accounts(&self, columns: &[CodedColumn<'_>]) -> Vec<ColumnAccount> {
+        let states = RowStates::of_release(&self.done.dropped);
+        let columns = columns.iter().zip(&self.done.invalid).map(|(column, invalid)| {
+            ColumnAccount { outcomes: states.count(column).all, invalid: *invalid, screened: 0 }
         });
         let mut accounts = Vec::from_iter(columns);
 
@@ -212,29 +208,6 @@ impl FinalBlock<'_> {
                 all.push((row, Decision::Emptied { place, reason }));
             }
         }
-    }
-
-    /// For a column that is kept or dropped as a whole, in a block that loses no row.
-    fn outcomes_by_value(&self, at: usize) -> Outcomes {
-        let (column, is_released) = (&self.rows.columns[at], self.binding.columns[at].released());
-        let mut outcomes = Outcomes::default();
-        for outcome in column.map(|raw| Outcome::of(raw, Some(if is_released { raw } else { "" })))
-        {
-            outcomes.count(outcome);
-        }
-        outcomes
-    }
-
-    fn outcomes_by_row(&self, at: usize) -> Outcomes {
-        let column = self.done.compare(self.binding, self.rows, at);
-        let mut outcomes = Outcomes::default();
-        for (row, is_dropped) in self.done.dropped.iter().enumerate() {
-            let [raw, released] = column.cell(row);
-            let is_hidden = self.hidden.get(row).is_some_and(|entries| entries.contains(&at));
-            let released = if is_hidden { "" } else { released };
-            outcomes.count(Outcome::of(raw, (!is_dropped).then_some(released)));
-        }
-        outcomes
     }
 
     fn released(&self, row: usize, at: usize) -> &str {

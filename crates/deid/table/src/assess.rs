@@ -8,6 +8,7 @@ use medveil_deid_core::assess::{
 };
 use medveil_deid_core::cell::{identity, text};
 use medveil_deid_core::error::TableError;
+use medveil_risk::CodedColumn;
 use medveil_treatment::names;
 
 use crate::bind::Binding;
@@ -20,14 +21,13 @@ use crate::transformed::TransformedBlock;
 pub(super) fn assess(
     spec: &Spec,
     followed: &Followed,
-    binding: &Binding,
-    rows: &ColumnBlock,
+    (binding, rows): (&Binding, &ColumnBlock),
     (people, done): (&[u64], &TransformedBlock),
-    first_record: u64,
+    compared: &[CodedColumn<'_>],
 ) -> Part {
     let (mut part, n) = (Part::of(spec, followed), rows.rows());
     let quasi_identifiers = || spec.quasi_identifiers.iter();
-    let compared = &done.compared(binding, rows);
+    let first_record = rows.origin.first;
     let mut before = vec![SEED; n];
     for column in quasi_identifiers().map(|at| &rows.columns[*at]) {
         let texts: Vec<Cow<'_, str>> = column.values().into_iter().map(text).collect();

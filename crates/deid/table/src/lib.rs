@@ -16,6 +16,7 @@
 //! | [`csv`], `parquet` | the formats, a folder each |
 //! | `outcome`, `memo` | the result for one table; cached findings |
 //! | `block`, `pass`, `release` | encoded columns; the passes that look at them; the last pass |
+//! | `record_bytes` | puts the records of any format together from codes |
 //! | `bind`, `kernel` | the part of each column; applies its action to each distinct value |
 //! | `execute`, `transformed` | applies all decisions to a block; the result |
 //! | `account`, `checked` | the counts and decisions of a block; a table as the checker reads it |
@@ -65,6 +66,7 @@ mod pass;
 mod patient_rows;
 mod reader;
 mod recode;
+mod record_bytes;
 pub mod register;
 mod release;
 mod repeated;

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use medveil_anonymity::fingerprint::push;
 use medveil_deid_core::assess::{NOBODY, person};
-use medveil_deid_core::cell::{identity, is_same};
+use medveil_deid_core::cell::identity;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_risk::{CodedColumn, ColumnMarks, Layout, Linker, RecordBlock, RecordKeys, Role};
@@ -58,19 +58,19 @@ impl<'a> RiskFeed<'a> {
         all
     }
 
-    /// Adds a block. `people` are its patients, if it names any. `hidden` has the entries that each
-    /// row still loses when it is written.
+    /// Adds a block. `people` are its patients, if it names any.
     pub(crate) fn add(
         &self,
         binding: &Binding,
         rows: &ColumnBlock,
         (people, done): (&[u64], &TransformedBlock),
-        hidden: &[Vec<usize>],
+        columns: Vec<CodedColumn<'_>>,
     ) {
-        let taken = taken_rows(&done.skipped);
+        let taken = done.taken_rows();
         let screen = binding.screen.as_ref().zip(binding.model.as_ref());
         let mut block = RecordBlock {
             records: self.record_keys(binding, rows, (people, done), &taken),
+            columns,
             marks: &self.marks,
             answers: screen
                 .map_or_else(Vec::new, |(screen, model)| screen.all_answers(&model.table, rows)),
@@ -78,17 +78,10 @@ impl<'a> RiskFeed<'a> {
         };
         let guide = self.linker.guide();
         for (at, column) in self.layout.columns.iter().enumerate() {
-            let coded = guide.reads(column).then(|| coded_column(binding, rows, done, &taken, at));
-            block.columns.push(coded.unwrap_or_default());
             if column.role == Role::Relative {
                 let named = people_in(binding, rows, at).into_iter().enumerate();
                 let named = named.filter(|(_, other)| *other != NOBODY);
                 block.relatives.extend(named.map(|(row, other)| (row, at, other)));
-            }
-        }
-        for (row, entries) in hidden.iter().enumerate() {
-            for at in entries {
-                block.columns[*at].hidden_rows.push(row);
             }
         }
         if guide.has_groups() {
@@ -136,61 +129,6 @@ impl<'a> RiskFeed<'a> {
         }
         records
     }
-}
-
-/// The runs of rows that a pass does not skip.
-fn taken_rows(skipped: &[bool]) -> Vec<Range<usize>> {
-    let (mut all, mut start) = (Vec::new(), 0);
-    for run in skipped.chunk_by(bool::eq) {
-        all.extend((!run[0]).then_some(start..start + run.len()));
-        start += run.len();
-    }
-    all
-}
-
-/// A column before and after the plan. A row shares its code with the last one that has its raw
-/// text, if both leave alike. Only the `taken` rows may be read.
-fn coded_column<'a>(
-    binding: &Binding,
-    rows: &'a ColumnBlock,
-    done: &'a TransformedBlock,
-    taken: &[Range<usize>],
-    at: usize,
-) -> CodedColumn<'a> {
-    let (old, is_released) = (&rows.columns[at], binding.columns[at].released());
-    let Some(new) = done.columns[at].as_ref().filter(|_| is_released) else {
-        let pairs = old.values().into_iter().map(|raw| [raw, if is_released { raw } else { "" }]);
-        let (pairs, codes) = (pairs.collect(), old.codes().into());
-        return CodedColumn { pairs, codes, hidden_rows: Vec::new() };
-    };
-    let count = taken.iter().map(Range::len).sum();
-    let mut pairs: Vec<[&str; 2]> = Vec::with_capacity(old.value_count().min(count) + 1);
-    pairs.push([""; 2]);
-    // By raw text: its last code, or 0.
-    let mut latest = vec![0_u32; old.value_count()];
-    // By code: the last place of its new text.
-    let mut places = Vec::with_capacity(pairs.capacity());
-    places.push(None);
-    let mut codes = vec![0; old.codes().len()];
-    for run in taken {
-        let cells = codes[run.clone()].iter_mut().zip(&old.codes()[run.clone()]);
-        for (row, (own, &old_code)) in run.clone().zip(cells) {
-            let (code, place) = (&mut latest[old_code as usize], new.place(row));
-            if *code == 0 || places[*code as usize] != place {
-                let raw = old.text(row);
-                let released = place.clone().map_or(raw, |place| &new.text()[place]);
-                if *code != 0 && is_same(pairs[*code as usize][1].as_bytes(), released.as_bytes()) {
-                    places[*code as usize] = place;
-                } else {
-                    *code = pairs.len() as u32;
-                    pairs.push([raw, released]);
-                    places.push(place);
-                }
-            }
-            *own = *code;
-        }
-    }
-    CodedColumn { pairs, codes: codes.into(), hidden_rows: Vec::new() }
 }
 
 /// The groups that a block shows: each column, group and member.
@@ -254,7 +192,9 @@ pub(crate) fn rehearse<R: TableReader>(
         if let Some(chosen) = chosen {
             chosen.apply(binding, rows, &mut done)?;
         }
-        linking.add(binding, rows, (&patients, &done), &[]);
+        let is_read = |at: usize| linking.linker.guide().reads(&linking.layout.columns[at]);
+        let columns = done.coded_columns(binding, rows, &[], is_read);
+        linking.add(binding, rows, (&patients, &done), columns);
         Ok(())
     };
     table.scan(ReadExtent::CellsAndLeaves, terms.stored(), rehearse_block, Ok)

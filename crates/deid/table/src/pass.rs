@@ -1,6 +1,7 @@
-//! The passes of a run that only look at a table. The first reads the file, and the others take
-//! its blocks from the [`StoredTable`].
+//! The passes of a run over a table. The first reads the file, and all others take its blocks from
+//! the [`StoredTable`].
 
+use medveil_deid_core::csv::dialect::Around;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
@@ -55,6 +56,24 @@ impl<'a, R: TableReader> BoundTable<'a, R> {
     }
 }
 
+/// Runs the pass that writes a table. It reads the file only if no earlier pass has stored it.
+/// Returns the counts of the rows that are no records.
+pub(crate) fn for_release<T: Send>(
+    reader: &mut impl TableReader,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+    work: &(dyn Fn(ColumnBlock) -> Result<T, TableError> + Sync),
+    each: &mut dyn FnMut(T) -> Result<(), TableError>,
+) -> Result<Around, TableError> {
+    let stored = terms.stored().filter(|stored| stored.serves(job) && stored.extent.has_leaves());
+    if let Some((stored, other_rows)) = stored.zip(stored.and_then(StoredTable::other_rows)) {
+        replay(stored, ReadExtent::Release, job, work, each)?;
+        return Ok(other_rows);
+    }
+    reader.encode(ReadExtent::Release, &terms.keys.input_leaves, job, work, each)?;
+    Ok(reader.other_rows())
+}
+
 /// Passes every block to `each` in order, before any plan is bound.
 pub(crate) fn cells<R: TableReader>(
     input: R::Input,
@@ -94,7 +113,7 @@ fn read_and_store<T: Send>(
             each(result)
         },
     )?;
-    stored.complete(blocks);
+    stored.complete(blocks, reader.other_rows());
     Ok(())
 }
 
@@ -107,9 +126,9 @@ pub(crate) fn replay<T: Send>(
 ) -> Result<(), TableError> {
     let mut blocks = stored.blocks().unwrap_or_default().iter();
     pipeline::run(
-        job.width(),
+        job.width().for_items(blocks.len()),
         || job.check().map(|()| blocks.next()),
-        |block| work(stored.load(block, extent.has_leaves())?),
+        |block| work(stored.load(block, extent)?),
         each,
     )
 }

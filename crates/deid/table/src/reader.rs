@@ -6,6 +6,7 @@
 use std::num::NonZeroUsize;
 use std::sync::{Mutex, PoisonError};
 
+use medveil_deid_core::csv::dialect::Around;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::study::Prf;
@@ -53,6 +54,11 @@ pub(super) trait TableReader: Sized {
         true
     }
 
+    /// The counts of the rows that are no records, once the whole table has been read.
+    fn other_rows(&self) -> Around {
+        Around::default()
+    }
+
     /// Decides what the plan does to each column.
     fn bind(&mut self, terms: &Terms<'_>, job: &Job<'_>) -> Result<Binding, TableError>;
 
@@ -72,6 +78,8 @@ pub(super) trait TableReader: Sized {
 pub(super) enum ReadExtent {
     Cells,
     CellsAndLeaves,
+    /// All that is needed to write the table, for the pass that does so.
+    Release,
     /// The cells and leaves of the first block.
     FirstBlock,
 }

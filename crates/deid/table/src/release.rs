@@ -10,18 +10,19 @@ use std::sync::Arc;
 use medveil_decisions::{RecordDecisions, Recorder, Withheld};
 use medveil_deid_core::action::Refusal;
 use medveil_deid_core::assess::{Assessment, Assessor, Followed, Part, Spec, WaitingClasses};
+use medveil_deid_core::csv::dialect::Around;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::order::{Order, Scratch};
 use medveil_deid_core::persons::Persons;
-use medveil_deid_core::pipeline::{self, Width};
+use medveil_deid_core::pipeline;
 use medveil_deid_core::study::LazyRecords;
 use medveil_scratch::SpillStore;
 
 use crate::account::{ColumnAccount, FinalBlock, Reasons, count_rewritten};
 use crate::bind::Binding;
-use crate::block::{BlockOrigin, ColumnBlock, StoredTable};
+use crate::block::{BlockOrigin, ColumnBlock};
 use crate::contributions::{self, RecordCounter};
 use crate::copied_columns::{CopiedStretches, CopyTest};
 use crate::execute::{BlockSelection, transform};
@@ -29,10 +30,11 @@ use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::linkage::{PatientFollower, Tie, patient_columns};
 use crate::linking::RiskFeed;
 use crate::outcome::TableOutcome;
+use crate::reader::TableReader;
 use crate::shared_facts::{SharedFacts, TableContext, Terms, left_out};
 use crate::transformed::TransformedBlock;
 use crate::trial::sample_block;
-use crate::{assess, fingerprints};
+use crate::{assess, fingerprints, pass};
 
 /// The number of rows that feed the utility figures of a large table.
 pub(crate) const UTILITY_ROWS: u64 = 50_000;
@@ -214,9 +216,11 @@ impl<'a> BlockExecutor<'a> {
         let FinalBlock { binding, rows, done, hidden } = *block;
         let BlockOrigin { first, bytes, .. } = rows.origin;
         let known = (people, done);
-        let part = assess::assess(&self.spec, &self.followed, binding, rows, known, first);
+        let columns = done.coded_columns(binding, rows, hidden, |_| true);
+        let accounts = block.accounts(&columns);
+        let part = assess::assess(&self.spec, &self.followed, (binding, rows), known, &columns);
         if let Some(linking) = &self.linking {
-            linking.add(binding, rows, known, hidden);
+            linking.add(binding, rows, known, columns);
         }
         if let Some(roll_call) = beside.alike.and_then(SharedFacts::roll_call) {
             roll_call.add(binding, rows, known);
@@ -242,7 +246,7 @@ impl<'a> BlockExecutor<'a> {
             leaves: Arc::clone(&rows.leaves),
             bytes,
             ranks: ranks.unwrap_or_default(),
-            accounts: block.accounts(),
+            accounts,
             decisions: block.decisions(reasons, &is_corrected, &keys.noise),
             refused: done.refused.clone(),
             copies: self.copies.block(binding, rows, done, first),
@@ -260,32 +264,23 @@ impl<'a> BlockExecutor<'a> {
 }
 
 impl TableTotals<'_> {
-    /// Releases every block that `next` gives. `process` runs on all threads. `write` gets its
-    /// results in source order, with the ranks of their records.
-    pub(crate) fn release<Raw: Send, Encoded: Send>(
+    /// Releases every block of a table. `process` runs on all threads. `write` gets its results in
+    /// source order, with the ranks of their records. Returns the counts of the rows that are no
+    /// records.
+    pub(crate) fn release<Encoded: Send>(
         &mut self,
-        (job, width): (&Job<'_>, Width),
-        next: impl FnMut() -> Result<Option<Raw>, TableError> + Send,
-        process: impl Fn(Raw) -> Result<(Encoded, BlockFigures), TableError> + Sync,
+        reader: &mut impl TableReader,
+        (terms, job): (&Terms<'_>, &Job<'_>),
+        process: impl Fn(ColumnBlock) -> Result<(Encoded, BlockFigures), TableError> + Sync,
         mut write: impl FnMut(Encoded, &[u128]) -> Result<(), TableError>,
-    ) -> Result<(), TableError> {
-        pipeline::run(width, next, process, |(encoded, mut figures): (Encoded, BlockFigures)| {
+    ) -> Result<Around, TableError> {
+        pass::for_release(reader, terms, job, &process, &mut |(encoded, mut figures)| {
             let ranks = std::mem::take(&mut figures.ranks);
             (job.progress)(figures.bytes);
             self.put_classes_aside(&mut figures.part, job).map_err(unwritable)?;
             self.add(figures)?;
             write(encoded, &ranks)
         })
-    }
-
-    /// Refuses a file that has lost its last blocks since it was stored.
-    pub(crate) fn check_unchanged(&self, stored: Option<&StoredTable>) -> Result<(), TableError> {
-        match stored {
-            Some(stored) if stored.records() != self.records => {
-                Err(TableError::new(Trouble::Changed))
-            }
-            _ => Ok(()),
-        }
     }
 
     fn put_classes_aside(&mut self, part: &mut Part, job: &Job<'_>) -> io::Result<()> {

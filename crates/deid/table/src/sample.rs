@@ -12,6 +12,7 @@ use medveil_deid_core::detect::{ColumnFinding, Options, TableScanner};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_schema::Cells;
+use smol_str::SmolStr;
 
 use crate::block::TextRows;
 use crate::reader::TableReader;
@@ -34,7 +35,7 @@ pub struct ColumnSamples {
 #[derive(BorshSerialize, BorshDeserialize)]
 struct Candidates {
     /// Record numbers and values.
-    values: Vec<(u64, String)>,
+    values: Vec<(u64, SmolStr)>,
     /// The rank above which no value can enter the sample any more.
     bound: u64,
 }
@@ -119,11 +120,11 @@ impl Candidates {
         let text = text();
         let text = &text[..text.floor_char_boundary(LONGEST)];
         if !text.is_empty() && !cell::is_missing(&cell::text(text)) {
-            self.push(record, text.to_owned());
+            self.push(record, text.into());
         }
     }
 
-    fn push(&mut self, record: u64, text: String) {
+    fn push(&mut self, record: u64, text: SmolStr) {
         self.values.push((record, text));
         if self.values.len() == VALUES + SURPLUS {
             self.values.select_nth_unstable_by_key(VALUES - 1, |(record, _)| rank(*record));

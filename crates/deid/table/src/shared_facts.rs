@@ -24,7 +24,7 @@ use medveil_decisions::{Emptied, Recorder};
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::file_keys::FileKeys;
-use medveil_deid_core::job::Job;
+
 use medveil_deid_core::order::{Order, Scratch};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{NoiseKey, Study};
@@ -79,11 +79,6 @@ impl<'a> Terms<'a> {
     /// The place of the table's blocks between passes, if the run has one.
     pub(super) fn stored(&self) -> Option<&'a StoredTable> {
         self.beside.alike?.stored.get(self.beside.file).map(Arc::as_ref)
-    }
-
-    /// The same, if it has the blocks that `job` is about to read again.
-    pub(super) fn stored_for(&self, job: &Job<'_>) -> Option<&'a StoredTable> {
-        self.stored().filter(|stored| stored.serves(job) && stored.blocks().is_some())
     }
 }
 

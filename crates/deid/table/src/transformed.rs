@@ -1,15 +1,18 @@
 //! A block after the plan's actions, which later steps may amend.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
+use foldhash::HashMap;
 use medveil_decisions::Emptied;
 use medveil_deid_core::action::Refusal;
 use medveil_deid_core::cell::is_missing;
 use medveil_deid_core::spans::CleanedText;
+use medveil_risk::CodedColumn;
 use medveil_treatment::Fate;
 
 use crate::bind::Binding;
-use crate::block::{ColumnBlock, NewColumn, NewValue};
+use crate::block::{CodeMap, ColumnBlock, ColumnForms, NewColumn, NewValue};
 
 /// The result for a block, column by column.
 pub(super) struct TransformedBlock {
@@ -96,9 +99,20 @@ impl TransformedBlock {
     ) {
         // A typed format builds a recoded column again in every block, even without `cells`.
         let new = self.columns[column].get_or_insert_with(|| NewColumn::unchanged(rows.rows()));
+        // Rows with one text share its code, so that later stages see it once.
+        let mut shared = HashMap::default();
+        let mut last = None;
         for (row, code) in cells {
-            let text = text(code);
-            new.set(row, if text.is_empty() { NewValue::Removed } else { NewValue::New(text) });
+            if last.is_none_or(|(known, _)| known != code) {
+                let own = shared.entry(code).or_insert_with(|| match text(code) {
+                    "" => new.add(NewValue::Removed),
+                    text => new.add(NewValue::New(text)),
+                });
+                last = Some((code, *own));
+            }
+            if let Some((_, own)) = last {
+                new.set_code(row, own);
+            }
         }
     }
 
@@ -109,27 +123,58 @@ impl TransformedBlock {
             && is_missing(rows.text(row, column))
     }
 
-    /// Every column before and after the plan, for steps that read whole records.
-    pub(super) fn compared<'a>(
+    /// The columns that `is_wanted` accepts, before and after the plan. The others are empty.
+    /// `hidden` has the entries that each row still loses when it is written.
+    pub(super) fn coded_columns<'a>(
         &'a self,
         binding: &Binding,
         rows: &'a ColumnBlock,
-    ) -> Vec<ComparedColumn<'a>> {
-        (0..rows.columns.len()).map(|at| self.compare(binding, rows, at)).collect()
+        hidden: &[Vec<usize>],
+        is_wanted: impl Fn(usize) -> bool,
+    ) -> Vec<CodedColumn<'a>> {
+        let taken = self.taken_rows();
+        let coded = |at| is_wanted(at).then(|| self.coded_column(binding, rows, &taken, at));
+        let columns = (0..rows.columns.len()).map(|at| coded(at).unwrap_or_default());
+        let mut columns = Vec::from_iter(columns);
+        for (row, entries) in hidden.iter().enumerate() {
+            entries.iter().for_each(|at| columns[*at].hidden_rows.push(row));
+        }
+        columns
     }
 
-    pub(super) fn compare<'a>(
+    /// One column before and after the plan. Only the `taken` rows may be read.
+    pub(super) fn coded_column<'a>(
         &'a self,
         binding: &Binding,
         rows: &'a ColumnBlock,
+        taken: &[Range<usize>],
         at: usize,
-    ) -> ComparedColumn<'a> {
-        ComparedColumn {
-            values: rows.columns[at].values(),
-            codes: rows.columns[at].codes(),
-            new: self.columns[at].as_ref(),
-            is_released: binding.columns[at].released(),
+    ) -> CodedColumn<'a> {
+        let (raw, is_released) = (&rows.columns[at], binding.columns[at].released());
+        let new = self.columns[at].as_ref().filter(|_| is_released);
+        let mut pairs = Vec::with_capacity(raw.value_count());
+        let map = CodeMap { raw: Some(raw), new, forms: ColumnForms::NONE };
+        let codes = map.codes(rows.rows(), taken, |cell| {
+            pairs.push([cell.raw, if is_released { cell.released() } else { "" }]);
+        });
+        CodedColumn { pairs, codes, hidden_rows: Vec::new() }
+    }
+
+    /// A column of the file as it is written.
+    pub(super) fn written<'a>(&'a self, source: &'a ColumnBlock, at: usize) -> CodeMap<'a> {
+        let raw = source.columns.get(at);
+        let forms = raw.map_or(ColumnForms::NONE, |_| source.forms.column(at));
+        CodeMap { raw, new: self.columns[at].as_ref(), forms }
+    }
+
+    /// The runs of rows that the pass does not skip.
+    pub(super) fn taken_rows(&self) -> Vec<Range<usize>> {
+        let (mut all, mut start) = (Vec::new(), 0);
+        for run in self.skipped.chunk_by(bool::eq) {
+            all.extend((!run[0]).then_some(start..start + run.len()));
+            start += run.len();
         }
+        all
     }
 
     /// The released text of a cell. It is empty if nothing is released.
@@ -149,27 +194,6 @@ impl TransformedBlock {
                 NewValue::Removed => "",
                 NewValue::New(text) => text,
             },
-        }
-    }
-}
-
-/// One column of a block, before and after the plan.
-pub(super) struct ComparedColumn<'a> {
-    values: Vec<&'a str>,
-    codes: &'a [u32],
-    new: Option<&'a NewColumn>,
-    is_released: bool,
-}
-
-impl<'a> ComparedColumn<'a> {
-    /// The raw and the released text of a row.
-    #[inline(always)]
-    pub(super) fn cell(&self, row: usize) -> [&'a str; 2] {
-        let raw = self.values[self.codes[row] as usize];
-        match self.new.map(|new| new.get(row)) {
-            None | Some(NewValue::Kept) if self.is_released => [raw, raw],
-            Some(NewValue::New(text)) if self.is_released => [raw, text],
-            _ => [raw, ""],
         }
     }
 }

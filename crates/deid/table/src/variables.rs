@@ -19,6 +19,7 @@ impl Binding {
             columns: self.treatment.read_variables(&source.columns)?,
             origin: source.origin.clone(),
             leaves: Arc::clone(&source.leaves),
+            forms: Arc::default(),
             cache: source.cache.clone(),
             unselected: self.unselected_rows(&source.columns),
         })

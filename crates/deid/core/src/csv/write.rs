@@ -1,5 +1,7 @@
 //! Writes a CSV field.
 
+use std::borrow::Cow;
+
 use encoding_rs::GB18030;
 
 use super::blocks::QUOTE;
@@ -10,18 +12,23 @@ use super::encoding::Encoding;
 #[inline]
 pub fn write_field(text: &str, dialect: &Dialect, alone: bool, out: &mut Vec<u8>) {
     let quoted = has_marks(text.as_bytes(), dialect.delimiter) || (alone && text.is_empty());
+    write_field_as(text, dialect, quoted, out);
+}
+
+/// Appends `text` as a field that is `quoted` or not, as it was read.
+#[inline]
+pub fn write_field_as(text: &str, dialect: &Dialect, quoted: bool, out: &mut Vec<u8>) {
     if quoted {
         out.push(QUOTE);
     }
+    let text = match quoted && text.contains('"') {
+        true => Cow::Owned(text.replace('"', "\"\"")),
+        false => Cow::Borrowed(text),
+    };
     match dialect.encoding {
-        Encoding::Utf8 | Encoding::Other(_) if quoted => {
-            out.extend_from_slice(text.replace('"', "\"\"").as_bytes())
-        }
         Encoding::Utf8 | Encoding::Other(_) => out.extend_from_slice(text.as_bytes()),
-        Encoding::Gb18030 => {
-            // GB 18030 has every character of Unicode.
-            out.extend_from_slice(&GB18030.encode(&text.replace('"', "\"\"")).0);
-        }
+        // GB 18030 has every character of Unicode.
+        Encoding::Gb18030 => out.extend_from_slice(&GB18030.encode(&text).0),
     }
     if quoted {
         out.push(QUOTE);

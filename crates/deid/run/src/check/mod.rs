@@ -141,6 +141,7 @@ pub(crate) fn check_answers(declared: &Schema, samples: &TableSamples) -> Result
             let is_same = |name: &str| medveil_deid_core::cell::same_header(name, &answer.name);
             answer.reviewed
                 && !columns.is_empty()
+                && !columns.iter().any(|column| column.name == answer.name)
                 && !columns.iter().any(|column| is_same(&column.name))
         };
         if let Some(answer) = table.columns.iter().find(is_gone) {

@@ -31,11 +31,16 @@ impl<'a> Profile<'a> {
         let is_given = request.study.extract().is_some_and(|given| given.is_final());
         let mut samples = TableSamples::default();
         let inference = if !is_given && !request.is_partial() {
-            let tables = InputTables::of_run(request, &inputs.sources.files, job);
+            // A review may question any entry, so it guesses them all.
+            let confirmed = request.study.extract().map(|extract| extract.schema());
+            let confirmed = confirmed.filter(|_| purpose == Purpose::Release);
+            let tables =
+                InputTables::of_run(request, &inputs.sources.files, job).trusting(confirmed);
             let mut inference = tables.profile(&mut |file, profile| samples.add(file, profile))?;
             let given = request.study.extract().map(|extract| extract.schema().described_tables());
             let search = VariableSearch {
                 purpose,
+                confirmed,
                 plan: Some(request.plan),
                 given: given.as_deref().unwrap_or_default(),
                 remembered: inputs.record.map(|record| record.dictionary()).unwrap_or_default(),

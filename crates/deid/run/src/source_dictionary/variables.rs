@@ -23,6 +23,8 @@ pub(crate) struct VariableSearch<'a> {
     pub(crate) purpose: Purpose,
     pub(crate) plan: Option<&'a Plan>,
     pub(crate) given: &'a [Table],
+    /// The dictionary whose confirmed columns are not guessed again.
+    pub(crate) confirmed: Option<&'a Schema>,
     /// The dictionary of the study's record.
     pub(crate) remembered: &'a [Table],
 }
@@ -63,8 +65,11 @@ impl VariableSearch<'_> {
                 .map(Arc::new);
             source.located = Some(Arc::new(located));
             if source.shape.is_some()
-                && let Some(profile) =
-                    schema::profile(source, first_profiles.remove(&source.name), job)?
+                && let Some(profile) = schema::profile(
+                    source,
+                    (first_profiles.remove(&source.name), self.confirmed),
+                    job,
+                )?
             {
                 samples.add(&source.name, &profile);
                 inference.replace(profile);

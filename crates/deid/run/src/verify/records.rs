@@ -73,7 +73,10 @@ pub(super) fn check(file: &FileCheck<'_>, reading: &dyn FormatReading) -> Result
     let (scratch, is_sequence) =
         (|| tempfile::tempfile_in(file.scratch), facts.extent == Extent::Sequence);
     let order = (is_sequence && request.plan.shuffles()).then(|| {
-        (Order::new(&own.keys.noise, source.size), RankSort::new(source.size, job.memory, &scratch))
+        (
+            Order::new(&own.keys.noise, source.size),
+            RankSort::new(source.size, job.memory, Some(&scratch)),
+        )
     });
     let records = RecordFile::new(file.checker, &source.name, facts.name);
     let sequence = RecordSequence {

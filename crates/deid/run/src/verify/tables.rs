@@ -62,7 +62,7 @@ pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
             .collect(),
     };
     let scratch = || tempfile::tempfile_in(file.scratch);
-    let sort = RankSort::new(source.size, job.memory, &scratch);
+    let sort = RankSort::new(source.size, job.memory, Some(&scratch));
     let check =
         TableCheck::new(file.checker, described, sort).map_err(|error| file.failed(error))?;
     let add = |SourceBlock { columns, first, leaves }: SourceBlock<'_>| {

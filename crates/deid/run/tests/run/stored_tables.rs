@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Once};
 
-use arrow_array::{ArrayRef, RecordBatch, StringArray};
+use arrow_array::{ArrayRef, Float64Array, RecordBatch, StringArray};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::identity::Roster;
 use medveil_deid_core::plan::{Plan, builtin};
@@ -15,6 +15,7 @@ use medveil_deid_core::study::{MasterKey, Study};
 use medveil_run::{DatasetError, Released, Request, deidentify};
 use medveil_table::{Job, Parquet, TableFormat};
 use parquet::arrow::ArrowWriter;
+use parquet::file::reader::SerializedFileReader;
 
 use crate::common::runs;
 
@@ -34,6 +35,52 @@ fn threads_and_memory_change_no_release() {
         (receipt.input_root, receipt.output_root, receipt.risk, receipt.utility)
     });
     assert_eq!(in_memory, spilled);
+}
+
+#[test]
+fn kept_cells_leave_with_their_quotes_and_line_ends_from_memory_and_from_the_disk() {
+    let folder = tempfile::tempdir().unwrap();
+    let fields = ["plain", "\"quoted\"", "\"a, \"\"b\"\"\"", "", "\"\"", "5\"", "\"plain\""];
+    let row = |n: usize| {
+        let end = ["\n", "\r\n"][n / 20_000 % 2];
+        format!("{},{},{}{end}", ["left", "\"left\""][n % 2], fields[n % 7], fields[n / 7 % 7])
+    };
+    let text = format!("side,shape,colour\n{}", String::from_iter((0..90_000).map(row)));
+    let input = [folder.path().join("shapes.csv")];
+    fs::write(&input[0], &text).unwrap();
+    for (out, job) in runs_in_memory_and_spilled(folder.path(), &AtomicBool::new(false)) {
+        release(&keeping_all(false), &key(), &input, &out, &job).unwrap();
+        assert!(fs::read_to_string(out.join("shapes.csv")).unwrap() == text);
+    }
+}
+
+#[test]
+fn shuffled_parquet_keeps_typed_values_nulls_and_empty_texts_with_any_memory() {
+    // The lengths have more distinct values than a dictionary takes, and the others far fewer.
+    const ROWS: i64 = 70_000;
+    let lengths = (0..ROWS).map(|n| n as f64 / 1024.0);
+    let shapes = (0..ROWS).map(|n| [Some("round"), None, Some("")][n as usize % 3]);
+    let weights = (0..ROWS).map(|n| (n % 5 > 0).then(|| (n % 90) as f64 / 8.0));
+    let records = RecordBatch::try_from_iter([
+        ("length", Arc::new(Float64Array::from_iter_values(lengths)) as ArrayRef),
+        ("shape", Arc::new(StringArray::from_iter(shapes))),
+        ("weight", Arc::new(Float64Array::from_iter(weights))),
+    ]);
+    let folder = tempfile::tempdir().unwrap();
+    let input = [folder.path().join("shapes.parquet")];
+    write_parquet(&input[0], &records.unwrap());
+
+    let mut files = Vec::new();
+    for (out, job) in runs_in_memory_and_spilled(folder.path(), &AtomicBool::new(false)) {
+        release(&keeping_all(true), &key(), &input, &out, &job).unwrap();
+        files.push(out.join("shapes.parquet"));
+    }
+    assert!(fs::read(&files[0]).unwrap() == fs::read(&files[1]).unwrap());
+    let [mut source, mut released] = [&input[0], &files[0]].map(|file| parquet_rows(file));
+    assert!(source != released, "the rows have kept their order");
+    source.sort();
+    released.sort();
+    assert!(source == released);
 }
 
 #[test]
@@ -63,11 +110,7 @@ fn a_parquet_cell_above_the_record_limit_is_refused_with_its_row() {
     let folder = tempfile::tempdir().unwrap();
     let (input, stop) = (folder.path().join("notes.parquet"), AtomicBool::new(false));
     let notes: ArrayRef = Arc::new(StringArray::from(vec!["well", &"cough ".repeat(400_000)]));
-    let batch = RecordBatch::try_from_iter([("note", notes)]).unwrap();
-    let file = File::create(&input).unwrap();
-    let mut writer = ArrowWriter::try_new(file, batch.schema(), None).unwrap();
-    writer.write(&batch).unwrap();
-    writer.close().unwrap();
+    write_parquet(&input, &RecordBatch::try_from_iter([("note", notes)]).unwrap());
     let kinds = Parquet.kinds(File::open(input).unwrap(), &|_| true, &runs::job(&stop));
     let error = kinds.unwrap_err().to_string();
     assert!(error.starts_with("row 2: a record longer than"), "{error}");
@@ -118,6 +161,37 @@ fn write_extract(folder: &Path, visits: usize) -> [PathBuf; 2] {
         fs::write(folder.join(name), format!("{header}\n{rows}")).unwrap();
         folder.join(name)
     })
+}
+
+fn write_parquet(path: &Path, records: &RecordBatch) {
+    let file = File::create(path).unwrap();
+    let mut writer = ArrowWriter::try_new(file, records.schema(), None).unwrap();
+    writer.write(records).unwrap();
+    writer.close().unwrap();
+}
+
+fn parquet_rows(path: &Path) -> Vec<String> {
+    let rows = SerializedFileReader::new(File::open(path).unwrap()).unwrap().into_iter();
+    rows.map(|row| row.unwrap().to_string()).collect()
+}
+
+/// The output folder and the job of two runs.
+fn runs_in_memory_and_spilled<'a>(folder: &Path, stop: &'a AtomicBool) -> [(PathBuf, Job<'a>); 2] {
+    [(1, 256 << 20), (3, 256 << 10)].map(|(threads, memory)| {
+        let job = Job { threads: NonZeroUsize::new(threads).unwrap(), memory, ..runs::job(stop) };
+        (folder.join(memory.to_string()), job)
+    })
+}
+
+fn keeping_all(shuffles: bool) -> Plan {
+    let order = if shuffles { "random" } else { "source" };
+    let text = format!(
+        r#"
+        plan = {{ name = "kept", version = 1, release-model = "controlled", order = "{order}" }}
+        rule = [{{ match = {{ column = "*" }}, action = "keep" }}]
+        "#
+    );
+    Plan::from_toml(&text).unwrap()
 }
 
 fn plan(name: &str) -> Plan {

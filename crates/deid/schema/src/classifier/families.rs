@@ -66,8 +66,9 @@ fn has_codes(profile: &ColumnProfile, verdict: &Verdict) -> bool {
 /// The form that most values have, with `0` for a digit and one `a` for a run of letters.
 fn shape(profile: &ColumnProfile) -> Option<String> {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    let mut shape = String::new();
     for value in profile.texts() {
-        let mut shape = String::new();
+        shape.clear();
         for c in value.chars().take(24) {
             match c {
                 '0'..='9' => shape.push('0'),
@@ -76,7 +77,10 @@ fn shape(profile: &ColumnProfile) -> Option<String> {
                 _ => {}
             }
         }
-        *counts.entry(shape).or_default() += 1;
+        match counts.get_mut(&shape) {
+            Some(count) => *count += 1,
+            None => _ = counts.insert(shape.clone(), 1),
+        }
     }
     let (shape, count) = counts.into_iter().max_by_key(|(_, count)| *count)?;
     (count * 2 > profile.values.entries.len()).then_some(shape)

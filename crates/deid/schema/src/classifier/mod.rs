@@ -91,7 +91,11 @@ pub(crate) fn columns(profile: &Profile) -> (Vec<Header>, Vec<Verdict>) {
     let (table, profiles) = (table_name(&profile.file), &profile.columns);
     let headers: Vec<Header> = profiles.iter().map(|column| header(&column.finding.name)).collect();
     let mut verdicts = Vec::with_capacity(profiles.len());
-    for (column, header) in profiles.iter().zip(&headers) {
+    for (at, (column, header)) in profiles.iter().zip(&headers).enumerate() {
+        if let Some(confirmed) = profile.confirmed_number(at) {
+            verdicts.push(Verdict::new(confirmed));
+            continue;
+        }
         let mut verdict = weigh::by_name(column, header);
         let candidate = readers::Candidate::bare(column, header);
         second_look::revise(&candidate, &mut verdict);

@@ -55,7 +55,7 @@ fn repeats(column: &ColumnProfile, names: &ColumnProfile) -> bool {
     let rows = column.cells.iter().zip(&names.cells);
     let filled = rows.filter(|(cell, name)| !cell.is_empty() && !name.is_empty());
     let agreeing = filled.clone().filter(|(cell, name)| is_part(cell, name));
-    let parts: Vec<&String> = agreeing.map(|(cell, _)| cell).collect();
+    let parts: Vec<_> = agreeing.map(|(cell, _)| cell).collect();
     parts.len() * 100 >= filled.count() * AGREEMENT
         && BTreeSet::from_iter(parts).len() >= FEWEST_NAMES
 }

@@ -79,30 +79,32 @@ impl RowCodes {
 
     /// Measures it against a column of patients. Without one, each row is a patient.
     pub(super) fn ownership(&self, patients: Option<&RowCodes>) -> Ownership {
-        let mut rows: Map<u16, (usize, BTreeSet<u16>)> = Map::default();
+        let mut cells = Vec::with_capacity(self.0.len());
         for (row, value) in self.0.iter().enumerate().filter(|(_, value)| **value != MISSING) {
             let patient = patients.map_or(Some(row as u16), |all| all.0.get(row).copied());
-            if let Some(patient) = patient.filter(|patient| *patient != MISSING) {
-                let (count, values) = rows.entry(patient).or_default();
-                *count += 1;
-                values.insert(*value);
-            }
+            cells.extend(
+                patient.filter(|patient| *patient != MISSING).map(|patient| (patient, *value)),
+            );
         }
+        cells.sort_unstable();
+        let rows = Vec::from_iter(cells.chunk_by(|a, b| a.0 == b.0));
 
-        let mut owners: Map<u16, usize> = Map::default();
-        for value in rows.values().flat_map(|(_, values)| values) {
-            *owners.entry(*value).or_default() += 1;
+        let mut owners =
+            vec![0; cells.iter().map(|(_, value)| usize::from(*value) + 1).max().unwrap_or(0)];
+        for value in rows.iter().flat_map(|own| distinct_values(own)) {
+            owners[value] += 1;
         }
         // With enough rows, every patient has some rare value. So most of theirs must be.
         let share = |most: usize| {
-            let apart = rows.values().filter(|(_, values)| {
-                values.iter().filter(|value| owners[*value] <= most).count() * 2 > values.len()
+            let apart = rows.iter().filter(|own| {
+                distinct_values(own).filter(|value| owners[*value] <= most).count() * 2
+                    > distinct_values(own).count()
             });
             apart.count() * 100 / rows.len().max(1)
         };
 
-        let returning = || rows.values().filter(|(count, _)| *count > 1);
-        let fixed = returning().filter(|(_, values)| values.len() == 1).count();
+        let returning = || rows.iter().filter(|own| own.len() > 1);
+        let fixed = returning().filter(|own| distinct_values(own).count() == 1).count();
         let returned = returning().count();
         Ownership {
             patients: rows.len(),
@@ -130,3 +132,8 @@ const FEWEST_ERRORS: usize = 20;
 const CROWDED: usize = 10;
 
 const FEWEST_RETURNING: usize = 5;
+
+/// Each value in the sorted cells of one patient.
+fn distinct_values(cells: &[(u16, u16)]) -> impl Iterator<Item = usize> {
+    cells.chunk_by(PartialEq::eq).map(|equal| usize::from(equal[0].1))
+}

@@ -46,7 +46,7 @@ fn is_day_without_year(value: &str) -> bool {
 fn is_building(value: &str) -> bool {
     let name = value.split(['(', '（']).next().unwrap_or(value).trim();
     let listed = &words().building;
-    if text::is_prose(name) {
+    if !name.contains(char::is_alphabetic) || text::is_prose(name) {
         return false;
     }
     text::words(name).any(|word| lists(listed, &word.to_lowercase()))

@@ -58,10 +58,11 @@ pub(super) fn complete(tables: &mut [Draft], keys: &Keys) {
             tables[table].table.reference = true;
         }
     }
-    for table in 0..tables.len() {
-        let key = tables[table].link.and_then(|link| keys.index((table, link)));
-        let is_listed = key.is_some_and(|key| keys.keys[key].primary(tables).is_some());
-        let draft = &mut tables[table];
+    // Thousands of tables may share a key, and finding its primary column reads them all.
+    let has_primary = Vec::from_iter(keys.keys.iter().map(|key| key.primary(tables).is_some()));
+    for (table, draft) in tables.iter_mut().enumerate() {
+        let key = draft.link.and_then(|link| keys.index((table, link)));
+        let is_listed = key.is_some_and(|key| has_primary[key]);
         mark_copies(draft);
         super::sites::question(draft, is_listed);
         date_ages(draft);

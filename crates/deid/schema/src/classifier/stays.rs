@@ -109,7 +109,7 @@ pub(super) fn days(
     value_type: ValueType,
     order: Order,
 ) -> Vec<Option<i32>> {
-    let read = |cell: &String| match value_type {
+    let read = |cell: &str| match value_type {
         ValueType::Date => {
             dates::day(cell).map(|day| Date::parse_as(cell, order).map_or(day, |read| read.date))
         }
@@ -119,7 +119,7 @@ pub(super) fn days(
         | ValueType::DecimalYear => dates::day_of(value_type, cell),
         _ => None,
     };
-    let real = |cell| read(cell).filter(|day| !dates::is_placeholder(*day));
+    let real = |cell: &str| read(cell).filter(|day| !dates::is_placeholder(*day));
     profile.cells.iter().map(|cell| real(cell).map(Date::day_number)).collect()
 }
 

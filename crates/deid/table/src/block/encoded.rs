@@ -1,10 +1,8 @@
 //! A block of the input as dictionary-encoded columns.
 
 use std::borrow::Cow;
-use std::hash::BuildHasher;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
-use foldhash::quality::RandomState;
 use medveil_columns::{ColumnEncoder, EncodedColumn};
 use medveil_deid_core::cell::is_same;
 use medveil_deid_core::error::TableError;
@@ -12,6 +10,7 @@ use medveil_deid_core::merkle::Hash;
 use medveil_schema::Cells;
 
 use super::action_cache::ActionCache;
+use super::forms::BlockForms;
 
 /// A block of records as text, as a reader has it.
 pub(crate) trait TextRows {
@@ -44,6 +43,8 @@ pub(crate) struct ColumnBlock {
     pub(crate) origin: BlockOrigin,
     /// The leaf of each record in the Merkle tree of the input; empty if the pass needs none.
     pub(crate) leaves: Arc<[Hash]>,
+    /// Like the leaves, they are there only if the pass may need them.
+    pub(crate) forms: Arc<BlockForms>,
     /// `None` unless the block is stored for later passes.
     pub(crate) cache: Option<Arc<ActionCache>>,
     /// In a block of variables, the rows that rules drop by the file's own cells.
@@ -61,17 +62,9 @@ pub(crate) struct BlockOrigin {
     pub(crate) gaps: Vec<(usize, u64)>,
     /// Its size in the file.
     pub(crate) bytes: u64,
-    /// Shows whether the file still has the same content when it is read again.
-    pub(crate) checksum: u64,
 }
 
 impl BlockOrigin {
-    /// Its seed is random, so that nobody can prepare two contents with one checksum.
-    pub(crate) fn checksum(content: &[u8]) -> u64 {
-        static HASHER: LazyLock<RandomState> = LazyLock::new(RandomState::default);
-        HASHER.hash_one(content)
-    }
-
     /// The row that a person sees in the file, for a record that is counted from 1.
     pub(crate) fn row_in_file(&self, record: u64) -> u64 {
         let index = record.saturating_sub(self.first + 1) as usize;
@@ -87,16 +80,22 @@ impl BlockOrigin {
 }
 
 impl ColumnBlock {
-    /// Encodes records that have `width` columns.
-    pub(crate) fn encode(
-        rows: &impl TextRows,
-        width: usize,
-        origin: BlockOrigin,
-        leaves: Vec<Hash>,
-    ) -> ColumnBlock {
+    /// Encodes the texts of records that have `width` columns.
+    pub(crate) fn encode(rows: &impl TextRows, width: usize, origin: BlockOrigin) -> ColumnBlock {
         let mut encoder = ColumnEncoder::default();
-        let columns = (0..width).map(|column| rows.encode(column, &mut encoder)).collect();
-        ColumnBlock { columns, origin, leaves: leaves.into(), cache: None, unselected: Vec::new() }
+        ColumnBlock {
+            columns: (0..width).map(|column| rows.encode(column, &mut encoder)).collect(),
+            origin,
+            leaves: Arc::default(),
+            forms: Arc::default(),
+            cache: None,
+            unselected: Vec::new(),
+        }
+    }
+
+    /// Adds what a release needs besides the texts.
+    pub(crate) fn for_release(self, leaves: Vec<Hash>, forms: BlockForms) -> ColumnBlock {
+        ColumnBlock { leaves: leaves.into(), forms: Arc::new(forms), ..self }
     }
 
     /// The number of records.

@@ -3,24 +3,30 @@
 //! ```text
 //!   file --read, hash, encode--> ColumnBlock --> StoredTable
 //!                                                    |  profile, index, observe, rehearse
-//!   file --read again, for its quotes or types--> release
+//!                                                    +--> CodeMap --> measures, writers
 //! ```
 //!
 //! | module | holds |
 //! |---|---|
 //! | `encoded` | a block of the input, as dictionary-encoded columns |
+//! | `forms` | what its format needs besides the texts, such as quotes or typed values |
 //! | `new_column` | a column of it after its action |
+//! | `code_map` | the distinct cells of such a column, before and after |
 //! | `action_cache` | such columns between passes, if they are dear to compute |
 //! | `stored` | all blocks of a table between passes |
 //!
 //! Nothing here knows a plan or a file format.
 
 mod action_cache;
+mod code_map;
 mod encoded;
+mod forms;
 mod new_column;
 mod stored;
 
 pub(crate) use self::action_cache::ActionResult;
+pub(crate) use self::code_map::{CodeMap, MappedCell};
 pub(crate) use self::encoded::{BlockOrigin, ColumnBlock, TextRows};
+pub(crate) use self::forms::{BlockForms, ColumnForms};
 pub(crate) use self::new_column::{NewColumn, NewValue};
 pub use self::stored::StoredTable;

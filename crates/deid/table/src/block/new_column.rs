@@ -25,21 +25,22 @@ pub(crate) enum NewValue<'a> {
     New(&'a str),
 }
 
-const KEPT: u32 = 0;
-const REMOVED: u32 = 1;
-
 impl NewColumn {
+    /// The codes of values that get no new text.
+    pub(crate) const KEPT: u32 = 0;
+    const REMOVED: u32 = 1;
+
     /// A column in which every value is kept.
     pub(crate) fn unchanged(rows: usize) -> NewColumn {
-        NewColumn { text: String::new(), offsets: vec![0; 3], codes: vec![KEPT; rows] }
+        NewColumn { text: String::new(), offsets: vec![0; 3], codes: vec![Self::KEPT; rows] }
     }
 
     /// Returns a code that any number of rows may get.
     #[inline]
     pub(crate) fn add(&mut self, value: NewValue<'_>) -> u32 {
         match value {
-            NewValue::Kept => KEPT,
-            NewValue::Removed => REMOVED,
+            NewValue::Kept => Self::KEPT,
+            NewValue::Removed => Self::REMOVED,
             NewValue::New(text) => {
                 self.text.push_str(text);
                 let end = u32::try_from(self.text.len());
@@ -54,6 +55,16 @@ impl NewColumn {
         NewColumn { codes, ..self }
     }
 
+    /// The code of each row. Rows with one code have the same result.
+    pub(crate) fn codes(&self) -> &[u32] {
+        &self.codes
+    }
+
+    #[inline]
+    pub(crate) fn set_code(&mut self, row: usize, code: u32) {
+        self.codes[row] = code;
+    }
+
     #[inline]
     pub(crate) fn set(&mut self, row: usize, value: NewValue<'_>) {
         self.codes[row] = self.add(value);
@@ -62,22 +73,23 @@ impl NewColumn {
     #[inline(always)]
     pub(crate) fn get(&self, row: usize) -> NewValue<'_> {
         match self.codes[row] {
-            KEPT => NewValue::Kept,
-            REMOVED => NewValue::Removed,
+            Self::KEPT => NewValue::Kept,
+            Self::REMOVED => NewValue::Removed,
             code => NewValue::New(&self.text[self.range(code)]),
         }
     }
 
-    /// All new texts, including those that no row has any more.
-    pub(crate) fn text(&self) -> &str {
-        &self.text
+    /// The texts of all codes one after the other, and the offsets that bound them. Kept and
+    /// removed values have an empty text.
+    pub(crate) fn joined_values(&self) -> (&str, impl Iterator<Item = usize>) {
+        (&self.text, self.offsets.iter().map(|offset| *offset as usize))
     }
 
-    /// The place of a value in [`text`](NewColumn::text); `None` if the value is unchanged.
+    /// The place of a value among the new texts; `None` if the value is unchanged.
     #[inline]
     pub(crate) fn place(&self, row: usize) -> Option<Range<usize>> {
         let code = self.codes[row];
-        (code != KEPT).then(|| self.range(code))
+        (code != Self::KEPT).then(|| self.range(code))
     }
 
     #[inline]

@@ -6,7 +6,7 @@ use std::{fmt, io, ptr};
 
 use medveil_columns::{EncodedColumn, PackedColumn, SpillStore, StoredBytes};
 use medveil_deid_core::code::calendar::Order;
-use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::csv::dialect::{Around, Hints};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::merkle::Hash;
@@ -14,6 +14,7 @@ use medveil_deid_core::study::Prf;
 
 use super::action_cache::ActionCache;
 use super::encoded::{BlockOrigin, ColumnBlock};
+use super::forms::BlockForms;
 use crate::reader::ReadExtent;
 
 /// One table during one run. It is empty until a pass has read the whole file.
@@ -24,7 +25,8 @@ pub struct StoredTable {
     pub(crate) extent: ReadExtent,
     /// The settings that decide how the file is cut into blocks.
     settings: (Hints, usize),
-    blocks: OnceLock<Vec<StoredBlock>>,
+    /// All blocks, and the counts of the rows between them that are no records.
+    blocks: OnceLock<(Vec<StoredBlock>, Around)>,
     /// Whether the pass that writes the table may free its blocks, and whether it has begun to.
     is_written_once: AtomicBool,
     is_spent: AtomicBool,
@@ -41,11 +43,13 @@ enum BlockContent {
     InMemory {
         columns: Vec<PackedColumn>,
         leaves: Arc<[Hash]>,
+        forms: Arc<BlockForms>,
     },
-    /// The leaves are stored apart, because most passes need none.
+    /// Leaves and forms are stored apart, because most passes need neither.
     Spilled {
         columns: StoredBytes,
         leaves: StoredBytes,
+        forms: StoredBytes,
     },
 }
 
@@ -88,15 +92,22 @@ impl StoredTable {
 
     /// All blocks in order; `None` before the file has been read.
     pub(crate) fn blocks(&self) -> Option<&[StoredBlock]> {
-        self.blocks.get().map(Vec::as_slice)
+        self.blocks.get().map(|(blocks, _)| blocks.as_slice())
+    }
+
+    /// The counts of the rows that are no records; `None` before the file has been read.
+    pub(crate) fn other_rows(&self) -> Option<Around> {
+        self.blocks.get().map(|(_, other_rows)| *other_rows)
     }
 
     /// Stores a block that has its leaves, and gives it a cache for the results of actions.
     pub(crate) fn put(&self, block: &mut ColumnBlock) -> Result<StoredBlock, TableError> {
         let columns = Vec::from_iter(block.columns.iter().map(PackedColumn::new));
         let size: usize = columns.iter().map(PackedColumn::size).sum();
-        let content = if self.store.reserve(size + size_of_val(&*block.leaves)) {
-            BlockContent::InMemory { columns, leaves: Arc::clone(&block.leaves) }
+        let beside = size_of_val(&*block.leaves) + block.forms.size();
+        let content = if self.store.reserve(size + beside) {
+            let forms = Arc::clone(&block.forms);
+            BlockContent::InMemory { columns, leaves: Arc::clone(&block.leaves), forms }
         } else {
             let mut bytes = Vec::with_capacity(size);
             columns.iter().for_each(|column| column.write(&mut bytes));
@@ -104,6 +115,7 @@ impl StoredTable {
             BlockContent::Spilled {
                 columns: self.store.put(bytes).map_err(failed)?,
                 leaves: self.store.put(block.leaves.as_flattened().to_vec()).map_err(failed)?,
+                forms: self.store.put(borsh::to_vec(&*block.forms)?).map_err(failed)?,
             }
         };
         let cache = Arc::new(ActionCache::new(Arc::clone(&self.store)));
@@ -116,45 +128,47 @@ impl StoredTable {
     }
 
     /// Declares that these are all blocks of the file.
-    pub(crate) fn complete(&self, blocks: Vec<StoredBlock>) {
-        self.blocks.get_or_init(|| blocks);
+    pub(crate) fn complete(&self, blocks: Vec<StoredBlock>, other_rows: Around) {
+        self.blocks.get_or_init(|| (blocks, other_rows));
     }
 
-    pub(crate) fn load(&self, block: &StoredBlock, with_leaves: bool) -> io::Result<ColumnBlock> {
-        let kept = block.kept.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let (content, cache) = kept.ok_or(io::ErrorKind::NotFound)?;
-        let (columns, leaves) = match &*content {
-            BlockContent::InMemory { columns, leaves } => {
-                (columns.iter().map(PackedColumn::unpack).collect(), Arc::clone(leaves))
-            }
-            BlockContent::Spilled { columns, leaves } => {
-                let leaves = with_leaves.then(|| self.store.get(leaves)).transpose()?;
-                let leaves = leaves.as_deref().unwrap_or_default().as_chunks().0.into();
-                (read_columns(&self.store.get(columns)?)?, leaves)
-            }
-        };
-        let origin = block.origin.clone();
-        Ok(ColumnBlock { columns, origin, leaves, cache: Some(cache), unselected: Vec::new() })
-    }
-
-    /// The stored form of a block that has just been read again, to be written.
-    ///
-    /// # Errors
-    /// The file has changed. The run's decisions were then made for other records.
-    pub(crate) fn load_unchanged(&self, origin: &BlockOrigin) -> Result<ColumnBlock, TableError> {
-        let blocks = self.blocks().unwrap_or_default();
-        let index = blocks.binary_search_by_key(&origin.first, |block| block.origin.first).ok();
-        let block = index
-            .map(|index| &blocks[index])
-            .filter(|block| block.origin.checksum == origin.checksum)
-            .ok_or_else(|| TableError::new(Trouble::Changed))?;
-        let columns = self.load(block, true)?;
-        if self.is_written_once.load(Ordering::Relaxed) {
+    pub(crate) fn load(&self, block: &StoredBlock, extent: ReadExtent) -> io::Result<ColumnBlock> {
+        let is_last_use =
+            extent == ReadExtent::Release && self.is_written_once.load(Ordering::Relaxed);
+        let mut kept = block.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let loaded = if is_last_use { kept.take() } else { kept.clone() };
+        drop(kept);
+        let (content, cache) = loaded.ok_or(io::ErrorKind::NotFound)?;
+        if is_last_use {
             self.is_spent.store(true, Ordering::Relaxed);
-            columns.cache.iter().for_each(|cache| cache.begin_last_pass());
-            *block.kept.lock().unwrap_or_else(PoisonError::into_inner) = None;
+            cache.begin_last_pass();
         }
-        Ok(columns)
+
+        let mut loaded = ColumnBlock {
+            columns: Vec::new(),
+            origin: block.origin.clone(),
+            leaves: Arc::default(),
+            forms: Arc::default(),
+            cache: Some(cache),
+            unselected: Vec::new(),
+        };
+        match &*content {
+            BlockContent::InMemory { columns, leaves, forms } => {
+                loaded.columns = columns.iter().map(PackedColumn::unpack).collect();
+                loaded.leaves = Arc::clone(leaves);
+                loaded.forms = Arc::clone(forms);
+            }
+            BlockContent::Spilled { columns, leaves, forms } => {
+                loaded.columns = read_columns(&self.store.get(columns)?)?;
+                if extent.has_leaves() {
+                    loaded.leaves = self.store.get(leaves)?.as_chunks().0.into();
+                }
+                if extent == ReadExtent::Release {
+                    loaded.forms = Arc::new(borsh::from_slice(&self.store.get(forms)?)?);
+                }
+            }
+        }
+        Ok(loaded)
     }
 
     /// The number of its records, once a pass has read the whole file.
@@ -163,7 +177,7 @@ impl StoredTable {
     }
 
     /// The number of stored records.
-    pub(crate) fn records(&self) -> u64 {
+    fn records(&self) -> u64 {
         self.blocks().unwrap_or_default().iter().map(|block| block.records).sum()
     }
 }

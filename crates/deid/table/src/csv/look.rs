@@ -1,12 +1,11 @@
 //! Reads a CSV file without releasing it: the kinds of its columns and its Merkle root.
 
 use std::io::Read;
-use std::sync::Mutex;
 
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::{Blocks, RawBlock};
 use medveil_deid_core::csv::dialect::Dialect;
-use medveil_deid_core::detect::{ColumnFinding, Readings, TableScanner};
+use medveil_deid_core::detect::{ColumnFinding, TableScanner};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Class;
@@ -37,10 +36,8 @@ pub(super) fn scan(
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let columns = names.len();
     let mut scanner: Option<TableScanner> = None;
-    // The scanner of one block passes its readings of single values on to that of another.
-    let spare: Mutex<Vec<Readings>> = Mutex::default();
     pipeline::run(
-        job.width(),
+        opened.width(job),
         || opened.next_block(job),
         |raw: RawBlock| {
             let starts = raw.first_record == u64::from(dialect.header);
@@ -50,11 +47,7 @@ pub(super) fn scan(
                 true => TableScanner::new(&names, options),
                 false => TableScanner::continuing(&names, options),
             };
-            part.remember(spare.lock().ok().and_then(|mut all| all.pop()).unwrap_or_default());
             scan_block(&block, &mut part);
-            if let Ok(mut spare) = spare.lock() {
-                spare.push(part.readings());
-            }
             Ok((part, size))
         },
         |(part, size)| {
@@ -187,15 +180,18 @@ pub(super) fn detect_columns<R: Read>(
     }
     let learnt = opened.learnt.as_ref().filter(|_| wanted.len() == names.len());
     memoised(learnt.map(|learnt| &learnt.findings), || {
-        let mut scanner = TableScanner::new(&names, detect::Options::default());
-        if let Some(raw) = &opened.first {
-            let block = Block::parse(raw, &opened.dialect, Some(names.len()))?;
-            let records = block.records().min(DETECTION_RECORDS);
-            for column in wanted {
-                scanner.cells(column, block.cell_bytes(0..records, column));
+        let parse = |raw| Block::parse(raw, &opened.dialect, Some(names.len()));
+        let block = opened.first.as_ref().map(parse).transpose()?;
+        // One column after the other, so that a wide table needs only one scanner at a time.
+        let findings = names.iter().enumerate().map(|(column, name)| {
+            let mut scanner = TableScanner::new(&[name], detect::Options::default());
+            if let Some(block) = block.as_ref().filter(|_| wanted.binary_search(&column).is_ok()) {
+                let records = block.records().min(DETECTION_RECORDS);
+                scanner.cells(0, block.cell_bytes(0..records, column));
             }
-        }
-        Ok(scanner.finish())
+            scanner.finding(0)
+        });
+        Ok(findings.collect())
     })
 }
 

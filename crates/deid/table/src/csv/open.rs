@@ -17,6 +17,7 @@ use medveil_deid_core::csv::encoding::{
 };
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
+use medveil_deid_core::pipeline::Width;
 use medveil_treatment::TableSpelling;
 
 use super::are_column_names;
@@ -53,6 +54,11 @@ impl<R: Read> OpenCsv<R> {
             Some(block) => Ok(Some(block)),
             None => self.cut(),
         }
+    }
+
+    /// The threads for reading its records. A small table has only its first block.
+    pub(super) fn width(&self, job: &Job<'_>) -> Width {
+        if self.blocks.has_ended() { job.width().for_items(1) } else { job.width() }
     }
 
     fn cut(&mut self) -> Result<Option<RawBlock>, TableError> {
@@ -103,10 +109,17 @@ impl<R: Read> OpenCsv<R> {
     /// Describes how the file is written. The counts of rows that were left out are complete only
     /// after the last record.
     pub(super) fn describe(&self) -> String {
-        let Around { blank, headers, totals, notes, .. } = match &self.sieve {
-            Some(sieve) => sieve.left_out,
-            None => self.source.around,
-        };
+        self.describe_with(self.other_rows())
+    }
+
+    /// The counts of the rows that have been left out so far.
+    pub(super) fn other_rows(&self) -> Around {
+        self.sieve.as_ref().map_or(self.source.around, |sieve| sieve.left_out)
+    }
+
+    /// Like [`describe`](Self::describe), with the counts of a pass that has read all rows.
+    pub(super) fn describe_with(&self, other_rows: Around) -> String {
+        let Around { blank, headers, totals, notes, .. } = other_rows;
         let around = Around { blank, headers, totals, notes, ..self.source.around };
         Dialect { around, ..self.source }.describe()
     }
@@ -163,7 +176,7 @@ pub(super) fn open<C: CsvContent>(
     });
     let mut opened = OpenCsv { blocks, dialect, source, sieve, first: None, names, header, learnt };
     opened.first = opened.cut()?;
-    opened.blocks.set_block_size(job.block_size());
+    opened.blocks.set_block_size(block_size(opened.names.len(), job));
     if opened.first.is_none() && opened.header.is_none() {
         return Err(TableError::new(Trouble::Empty));
     }
@@ -174,6 +187,14 @@ pub(super) fn open<C: CsvContent>(
         }
     }
     Ok(opened)
+}
+
+/// The size of the blocks after the first. Every pass has a fixed cost for each column of a block,
+/// so a wide table gets blocks of some hundred records, as far as the memory allows.
+fn block_size(columns: usize, job: &Job<'_>) -> usize {
+    const BYTES_PER_COLUMN: usize = 1 << 10;
+    let affordable = job.cache_memory() / (12 * job.width().in_flight.get());
+    job.block_size().max(affordable.min(columns * BYTES_PER_COLUMN))
 }
 
 /// The statements by which to read a table that a command makes from `input`. Statements and

@@ -3,6 +3,7 @@
 use medveil_columns::{ColumnEncoder, EncodedColumn};
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::RawBlock;
+use medveil_deid_core::csv::dialect::Around;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
@@ -11,6 +12,7 @@ use medveil_deid_core::study::Prf;
 use super::cached::CsvContent;
 use super::look::detect_subject;
 use super::open::{OpenCsv, open};
+use super::records::forms;
 use super::run::{bind, leaves_of, origin, parse};
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, TextRows};
@@ -18,7 +20,7 @@ use crate::reader::{ReadExtent, TableReader};
 use crate::shared_facts::Terms;
 
 /// An open CSV file.
-pub(crate) struct CsvReader<C: CsvContent>(OpenCsv<C::Bytes>);
+pub(crate) struct CsvReader<C: CsvContent>(pub(super) OpenCsv<C::Bytes>);
 
 impl<C: CsvContent<Bytes: Send>> TableReader for CsvReader<C> {
     type Input = C;
@@ -52,7 +54,7 @@ impl<C: CsvContent<Bytes: Send>> TableReader for CsvReader<C> {
     ) -> Result<(), TableError> {
         let (dialect, columns) = (self.0.dialect, self.0.names.len());
         pipeline::run(
-            job.width(),
+            self.0.width(job),
             || self.0.next_block(job),
             |raw: RawBlock| {
                 let block = Block::parse(&raw, &dialect, Some(columns))?;
@@ -61,6 +63,10 @@ impl<C: CsvContent<Bytes: Send>> TableReader for CsvReader<C> {
             },
             |(part, bytes)| each(part, bytes),
         )
+    }
+
+    fn other_rows(&self) -> Around {
+        self.0.other_rows()
     }
 
     fn bind(&mut self, terms: &Terms<'_>, _: &Job<'_>) -> Result<Binding, TableError> {
@@ -77,13 +83,15 @@ impl<C: CsvContent<Bytes: Send>> TableReader for CsvReader<C> {
     ) -> Result<(), TableError> {
         let (dialect, names) = (self.0.dialect, self.0.names.clone());
         pipeline::run(
-            job.width(),
+            self.0.width(job),
             extent.limit(|| self.0.next_block(job)),
             |raw: RawBlock| {
                 let block = parse(&raw, &dialect, &names)?;
-                let leaves = extent.has_leaves().then(|| leaves_of(&block, leaf_key));
-                let origin = origin(&raw, &dialect);
-                work(ColumnBlock::encode(&block, names.len(), origin, leaves.unwrap_or_default()))
+                let columns = ColumnBlock::encode(&block, names.len(), origin(&raw, &dialect));
+                work(match extent.has_leaves() {
+                    true => columns.for_release(leaves_of(&block, leaf_key), forms(&raw, &block)),
+                    false => columns,
+                })
             },
             each,
         )

@@ -20,13 +20,13 @@ use super::open::{OpenCsv, open};
 use super::reader::CsvReader;
 use super::records::RecordWriter;
 use crate::bind::Binding;
-use crate::block::{BlockOrigin, ColumnBlock, StoredTable};
+use crate::block::BlockOrigin;
 use crate::checked::TreatedTable;
 use crate::generalise::Generalisation;
 use crate::outcome::{Protection, TableOutcome};
 use crate::parquet::values::ColumnTypes;
 use crate::pass::BoundTable;
-use crate::release::{BlockExecutor, BlockFigures, UTILITY_ROWS};
+use crate::release::{BlockExecutor, UTILITY_ROWS};
 use crate::shared_facts::Terms;
 use crate::summary::TableSummary;
 use crate::survey::survey_release;
@@ -102,8 +102,8 @@ pub(super) fn look(
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
 /// must throw it away.
-pub(super) fn deidentify(
-    input: impl CsvContent<Bytes: Send>,
+pub(super) fn deidentify<C: CsvContent<Bytes: Send>>(
+    input: C,
     size: u64,
     output: &mut dyn Write,
     terms: &Terms<'_>,
@@ -136,21 +136,28 @@ pub(super) fn deidentify(
     let (executor, assessor) = BlockExecutor::new(terms, &binding, (chosen, ties), spec, order);
     let header_leaf = opened.header.as_ref().map(|header| leaf(&keys.input_leaves, header));
     let mut totals = executor.totals(assessor, header_leaf, beside);
-    let (names, stored) = (opened.names.clone(), terms.stored_for(job));
-    let codec = CsvCodec { executor, dialect, names, stored, line_end: line_end(&opened)? };
-    totals.release(
-        (job, job.width()),
-        || opened.next_block(job),
-        |raw| codec.process(&raw),
-        |out: ReleasedRecords, ranks| {
-            outgoing.records(&out.bytes, &out.ends, &out.leaves, ranks).map_err(write_error)
+    let missing_end = if executor.order.is_some() { line_end(&opened)? } else { Vec::new() };
+    let writer = RecordWriter { binding: &binding, dialect, missing_end: &missing_end };
+    let mut reader = CsvReader::<C>(opened);
+    let other_rows = totals.release(
+        &mut reader,
+        (terms, job),
+        |source| {
+            let escape = |rows: &_, done: &mut _| formulas::check(terms, &binding, rows, done);
+            let (done, figures) = executor.apply(&source, true, escape)?;
+            let records = writer.write(&source, &done);
+            Ok(((records.leaves(&keys.output_leaves), records), figures))
+        },
+        |(leaves, records), ranks| {
+            outgoing.records(&records.bytes, &records.ends, &leaves, ranks).map_err(write_error)
         },
     )?;
-    drop(codec);
-    totals.check_unchanged(stored)?;
+    drop(executor);
+
+    let CsvReader(opened) = reader;
     let finish = || outgoing.finish_on(job.threads).map_err(write_error);
     let head = dialect.mark_len() + opened.header.as_ref().map_or(0, Vec::len);
-    let input = (opened.describe(), head as u64 + totals.bytes);
+    let input = (opened.describe_with(other_rows), head as u64 + totals.bytes);
     totals.into_outcome(input, finish, (binding, generalisation), job)
 }
 
@@ -205,53 +212,6 @@ pub(super) fn leaves_of(block: &Block<'_>, key: &Prf) -> Vec<Hash> {
     merkle::leaves(key, (0..block.records()).map(|r| block.record(r)))
 }
 
-/// The released records of a block.
-struct ReleasedRecords {
-    bytes: Vec<u8>,
-    /// The end of each record in `bytes`.
-    ends: Vec<usize>,
-    leaves: Vec<Hash>,
-}
-
-/// Parses blocks for the executor, and writes its results as delimited text.
-struct CsvCodec<'a> {
-    executor: BlockExecutor<'a>,
-    dialect: Dialect,
-    names: Vec<String>,
-    stored: Option<&'a StoredTable>,
-    line_end: Vec<u8>,
-}
-
-impl CsvCodec<'_> {
-    fn process(&self, raw: &RawBlock) -> Result<(ReleasedRecords, BlockFigures), TableError> {
-        let BlockExecutor { terms, binding, .. } = self.executor;
-        let block = &parse(raw, &self.dialect, &self.names)?;
-        let origin = origin(raw, &self.dialect);
-        let columns = match self.stored {
-            Some(stored) => stored.load_unchanged(&origin)?,
-            None => {
-                let leaves = leaves_of(block, &terms.keys.input_leaves);
-                ColumnBlock::encode(block, self.names.len(), origin, leaves)
-            }
-        };
-        let escape_formulas = |rows: &_, done: &mut _| formulas::check(terms, binding, rows, done);
-        let (done, figures) = self.executor.apply(&columns, true, escape_formulas)?;
-
-        let mut bytes = Vec::with_capacity(raw.bytes.len() + raw.bytes.len() / 2);
-        let mut ends = Vec::with_capacity(block.records());
-        let writer = RecordWriter::new(binding, (block, &columns), &done, &self.dialect);
-        for r in (0..block.records()).filter(|r| !done.dropped[*r]) {
-            writer.write(r, &mut bytes);
-            if self.executor.order.is_some() && block.line_end(r).is_empty() {
-                bytes.extend_from_slice(&self.line_end);
-            }
-            ends.push(bytes.len());
-        }
-        let leaves = merkle::leaves(&terms.keys.output_leaves, merkle::records(&bytes, &ends));
-        Ok((ReleasedRecords { bytes, ends, leaves }, figures))
-    }
-}
-
 /// Splits a block into fields. An error names its column.
 pub(super) fn parse<'a>(
     raw: &'a RawBlock,
@@ -273,7 +233,6 @@ pub(super) fn origin(raw: &RawBlock, dialect: &Dialect) -> BlockOrigin {
         other_rows: raw.skipped + header_rows,
         gaps: raw.gaps.clone(),
         bytes: raw.bytes.len() as u64,
-        checksum: BlockOrigin::checksum(&raw.bytes),
     }
 }
 

@@ -10,10 +10,11 @@ use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, pipeline};
 use medveil_treatment::find_subject;
 
+use super::batch::BatchText;
 use super::file::{BatchSizes, ParquetSource};
 use super::layout::HeadFindings;
 use super::parts::hash_parts;
-use super::run::{BatchText, format, next, width};
+use super::run::{format, next, width};
 use crate::column_kinds::TableHead;
 use crate::memo::memoised;
 

@@ -12,13 +12,18 @@
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
 //! | `merge` | one file from the files of a partitioned table, for earlier receipts |
 //! | `plain` | one file from a table that is read by value, for registration |
-//! | `order` | writes records, shuffled if the plan says so |
+//! | `batch`, `cells`, `encode` | from Arrow to codes; the bytes of a cell; from codes to Arrow |
+//! | `coded_rows`, `order` | released rows of codes; writes them, shuffled if the plan says so |
 //! | `spread`, `parts` | a table on several machines; its release |
 
+mod batch;
+mod cells;
 mod chain;
 pub(super) mod chunks;
+mod coded_rows;
 mod convert;
 pub(super) mod description;
+mod encode;
 mod file;
 pub(super) mod format;
 mod int96;

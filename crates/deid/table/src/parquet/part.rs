@@ -20,9 +20,9 @@ use medveil_errors::phrase;
 use medveil_treatment::names;
 use parquet::basic::Compression;
 
+use super::batch::BatchText;
 use super::file::{NumberedBatch, ParquetSink, ParquetSource, schema};
 use super::record::{TypedColumn, cells, columns, header};
-use super::run::BatchText;
 use super::text;
 
 /// A Parquet file that is read record by record.

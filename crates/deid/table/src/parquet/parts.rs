@@ -13,10 +13,11 @@ use medveil_deid_core::pipeline;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_errors::phrase;
 
+use super::batch::BatchText;
 use super::file::ParquetSource;
 use super::reader::ParquetReader;
 use super::record::header;
-use super::run::{BatchText, next, width};
+use super::run::{next, width};
 use crate::linkage::patients;
 
 /// The format of such a table in a receipt. Its path is that of the folder with the files.

@@ -7,9 +7,10 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::study::Prf;
 
+use super::batch::{self, BatchText};
 use super::file::{BatchSizes, ParquetSource};
 use super::look::ParquetHead;
-use super::run::{BatchText, bind, next, origin, width};
+use super::run::{bind, next, width};
 use super::values::is_readable;
 use crate::bind::Binding;
 use crate::block::ColumnBlock;
@@ -24,6 +25,12 @@ pub(crate) struct ParquetReader {
     sizes: Option<BatchSizes>,
     /// The number of its first record, if it is a partition of a table.
     first: u64,
+}
+
+impl ParquetReader {
+    pub(super) fn batch_sizes(&self, job: &Job<'_>) -> Result<BatchSizes, TableError> {
+        self.sizes.map_or_else(|| ParquetHead::new(&self.source, job).batch_sizes(), Ok)
+    }
 }
 
 impl TableReader for ParquetReader {
@@ -89,22 +96,13 @@ impl TableReader for ParquetReader {
         work: &(dyn Fn(ColumnBlock) -> Result<T, TableError> + Sync),
         each: &mut dyn FnMut(T) -> Result<(), TableError>,
     ) -> Result<(), TableError> {
-        let sizes = match self.sizes {
-            Some(sizes) => sizes,
-            None => ParquetHead::new(&self.source, job).batch_sizes()?,
-        };
+        let sizes = self.batch_sizes(job)?;
+        let leaf_key = extent.has_leaves().then_some(leaf_key);
         let mut batches = self.source.batches(sizes.batch_rows)?.counted_from(self.first);
         pipeline::run(
             width(job, sizes),
             extent.limit(|| next(&mut batches, job)),
-            |batch| {
-                let text = BatchText::new(&batch, job.max_record)?;
-                let leaves = match extent.has_leaves() {
-                    true => text.leaves(leaf_key, batch.first, job.max_record)?,
-                    false => Vec::new(),
-                };
-                work(ColumnBlock::encode(&text, self.names.len(), origin(&batch, &leaves), leaves))
-            },
+            |records| work(batch::encode(&records, leaf_key, job.max_record)?),
             each,
         )
     }

@@ -161,6 +161,7 @@ impl TypedColumn {
     }
 
     /// The text of a cell. It is empty for a null, or a value without a text.
+    #[inline]
     pub(super) fn text(&self, row: usize) -> &str {
         match self {
             TypedColumn::Text(texts) | TypedColumn::Time { texts, .. } if texts.is_valid(row) => {
@@ -181,7 +182,21 @@ impl TypedColumn {
     }
 
     /// Appends a cell.
+    #[inline(always)]
     pub(super) fn write(&self, row: usize, out: &mut Vec<u8>) {
+        // Nearly every cell is a text, whose length is known beforehand.
+        match self {
+            TypedColumn::Text(texts) if texts.is_valid(row) => {
+                let bound = |row: usize| texts.value_offsets()[row] as usize;
+                let place = bound(row)..bound(row + 1);
+                out.extend_from_slice(&(place.len() as u32).to_be_bytes());
+                copy(texts.value_data(), place, out);
+            }
+            _ => self.write_any(row, out),
+        }
+    }
+
+    fn write_any(&self, row: usize, out: &mut Vec<u8>) {
         let valid = match self {
             TypedColumn::Text(texts) | TypedColumn::Time { texts, .. } => texts.is_valid(row),
             TypedColumn::Bytes(bytes) => bytes.is_valid(row),
@@ -193,10 +208,7 @@ impl TypedColumn {
             return out.extend_from_slice(&u32::MAX.to_be_bytes());
         }
         cell(out, |out| match self {
-            TypedColumn::Text(texts) => {
-                let bound = |row: usize| texts.value_offsets()[row] as usize;
-                copy(texts.value_data(), bound(row)..bound(row + 1), out);
-            }
+            TypedColumn::Text(texts) => out.extend_from_slice(texts.value(row).as_bytes()),
             TypedColumn::Time { leaves, .. } => {
                 let time = leaves.value(row);
                 out.extend_from_slice(time.strip_suffix("T00:00:00").unwrap_or(time).as_bytes());

@@ -15,46 +15,45 @@ use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::Path;
 
-use arrow_array::{Array, ArrayRef, BooleanArray, RecordBatch, StringArray, new_null_array};
 use arrow_schema::{DataType, Field, SchemaRef};
-use arrow_select::filter::filter_record_batch;
-use arrow_select::zip::zip;
 use medveil_deid_core::action::Output;
 use medveil_deid_core::assess::Spec;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::{Job, Side};
-use medveil_deid_core::merkle;
-use medveil_deid_core::merkle::{Builder, Hash, leaf};
-use medveil_deid_core::order::Order;
+
+use medveil_deid_core::merkle::{Builder, leaf};
+use medveil_deid_core::order::{Order, RankSort};
 use medveil_deid_core::pipeline::Width;
-use medveil_deid_core::study::Prf;
-use medveil_errors::phrase;
+
 use medveil_treatment::Fate;
 use medveil_treatment::{TableSpelling, TableTreatment};
 use sha2::{Digest as _, Sha256};
 
+use super::batch::BatchText;
+use super::coded_rows::RowEncoder;
 pub(super) use super::description::receipt_format;
+use super::encode::TypedBlock;
 use super::file::{
     BatchReader, BatchSizes, NumberedBatch, ParquetSink, ParquetSource, compression_name, schema,
 };
 use super::look::ParquetHead;
-use super::order::OutgoingBatches;
+use super::order::{OutgoingRows, Route};
 use super::reader::ParquetReader;
-use super::record::{TypedColumn, header};
+use super::record::header;
 use super::{text, values};
 use crate::bind::Binding;
-use crate::block::{BlockOrigin, ColumnBlock, NewColumn, NewValue, StoredTable, TextRows};
 use crate::checked::TreatedTable;
 use crate::column_kinds;
 use crate::generalise::Generalisation;
 use crate::outcome::{Protection, TableOutcome};
 use crate::pass::BoundTable;
-use crate::release::{BlockExecutor, BlockFigures, UTILITY_ROWS};
+use crate::reader::TableReader;
+use crate::release::{BlockExecutor, UTILITY_ROWS};
 use crate::shared_facts::Terms;
 use crate::summary::TableSummary;
 use crate::survey::{SearchColumns, Survey, survey_release};
-use crate::transformed::TransformedBlock;
+
 use crate::watch::is_watched;
 use crate::{generalise, local};
 
@@ -87,12 +86,6 @@ pub(super) fn survey(
     released_schema(table.reader.source.schema(), &table.binding)?;
     let survey = survey_release(&mut table, terms, &focus, false, job)?;
     Ok(Some((table.binding, focus, survey)))
-}
-
-/// The leaves cover every value of a batch, so they also serve for its checksum.
-pub(super) fn origin(batch: &NumberedBatch, leaves: &[Hash]) -> BlockOrigin {
-    let checksum = BlockOrigin::checksum(leaves.as_flattened());
-    BlockOrigin { first: batch.first, bytes: batch.bytes, checksum, ..BlockOrigin::default() }
 }
 
 /// The decision for every column, and the sizes of batches and row groups.
@@ -170,51 +163,53 @@ pub(super) fn deidentify(
 ) -> Result<TableOutcome, TableError> {
     let Terms { study, keys, beside, .. } = *terms;
     let Protection { generalisation, ties } = protection;
-    let source = ParquetSource::open(file)?;
-    let (mut binding, cut) = bind(&source, terms, job)?;
+    let mut reader = ParquetReader::open(file, job)?;
+    let mut binding = reader.bind(terms, job)?;
     if let Some(generalisation) = &generalisation {
         generalisation.chosen.mark(&mut binding);
     }
+    let (source, cut) = (&reader.source, reader.batch_sizes(job)?);
     let released = released_schema(source.schema(), &binding)?;
-    let order = order_of_release(&source, terms);
+    let order = order_of_release(source, terms);
     let mut tree = Builder::new(study.suite());
     tree.push(leaf(&keys.output_leaves, &header(&released)));
     let sink = ParquetSink::new(output, released.clone(), source.compression, cut.group_rows)?;
-    let mut outgoing = OutgoingBatches::new(sink, tree);
-    if order.is_some() {
-        outgoing = outgoing.shuffled(&released, job.memory, beside.scratch);
-    }
+    let (encoder, route) = if order.is_some() {
+        let size = source.rows.saturating_mul((cut.batch_bytes / cut.batch_rows) as u64);
+        let sort = RankSort::new(size, job.memory, beside.scratch);
+        (RowEncoder::new(&released), Route::Shuffled(sort))
+    } else {
+        let encoder = RowEncoder::without_dictionaries(&released);
+        let decoder = encoder.decoder();
+        (encoder, Route::Direct(decoder))
+    };
+    let mut outgoing = OutgoingRows { sink, tree, route };
 
     let chosen = generalisation.as_ref().map(|found| &found.chosen);
     let spec = spec(&binding, source.rows);
     let (executor, assessor) = BlockExecutor::new(terms, &binding, (chosen, ties), spec, order);
     let header_leaf = leaf(&keys.input_leaves, &header(source.schema()));
     let mut totals = executor.totals(assessor, Some(header_leaf), beside);
-    let stored = terms.stored_for(job);
-    let codec = ParquetCodec { executor, stored, released: &released, max_record: job.max_record };
-    let mut batches = source.batches(cut.batch_rows)?.counted_from(terms.beside.first);
+    let input = (receipt_format(&format(source), source), source.size);
     totals.release(
-        (job, width(job, cut)),
-        || next(&mut batches, job),
-        |batch| {
-            let (records, figures) = codec.process(&batch)?;
-            // The leaves are made from the written values, because whoever checks the release will
-            // read those.
-            let out = NumberedBatch { records, first: batch.first, bytes: 0 };
-            let text = BatchText::new(&out, usize::MAX)?;
-            let leaves = text.leaves(&keys.output_leaves, out.first, usize::MAX)?;
-            Ok(((out.records, leaves), figures))
+        &mut reader,
+        (terms, job),
+        |source| {
+            let (done, figures) = executor.apply(&source, false, |_, _| ())?;
+            let block = TypedBlock::new(&binding, &released, &source, &done)?;
+            Ok(((block.rows(&encoder), block.leaves(&keys.output_leaves)?), figures))
         },
-        |(records, leaves): (RecordBatch, Vec<Hash>), ranks| {
-            outgoing.write(&records, &leaves, ranks)
-        },
+        |(rows, leaves), ranks| outgoing.write(&rows, &leaves, ranks),
     )?;
-    drop(codec);
-    totals.check_unchanged(stored)?;
-    // The header is a leaf, too.
-    let finish =
-        || outgoing.finish().map(|(tree, bytes)| Side::new(&tree, tree.count() - 1, bytes));
-    let input = (receipt_format(&format(&source), &source), source.size);
+    drop(executor);
+
+    let decoder = encoder.decoder();
+    drop(encoder);
+    let finish = || {
+        let (tree, bytes) = outgoing.finish(&decoder, cut.batch_rows, job)?;
+        // The header is a leaf, too.
+        Ok(Side::new(&tree, tree.count() - 1, bytes))
+    };
     totals.into_outcome(input, finish, (binding, generalisation), job)
 }
 
@@ -295,221 +290,4 @@ pub(super) fn released_schema(
         fields.push(Field::new(&binding.columns[c].finding.name, DataType::Utf8, true));
     }
     Ok(if values::is_by_value(input) { values::schema(fields) } else { schema(fields.into_iter()) })
-}
-
-/// A batch as text.
-pub(crate) struct BatchText {
-    pub(super) columns: Vec<Option<TypedColumn>>,
-    pub(super) rows: usize,
-}
-
-impl BatchText {
-    /// Reads all columns.
-    pub(super) fn new(batch: &NumberedBatch, max_record: usize) -> Result<BatchText, TableError> {
-        Self::of(batch, max_record, |_| true)
-    }
-
-    /// Reads the columns that detection can read.
-    pub(super) fn of_readable(
-        batch: &NumberedBatch,
-        max_record: usize,
-    ) -> Result<BatchText, TableError> {
-        Self::of(batch, max_record, |of| values::is_readable(batch.records.schema_ref(), of))
-    }
-
-    fn of(
-        batch: &NumberedBatch,
-        max_record: usize,
-        wanted: impl Fn(&DataType) -> bool,
-    ) -> Result<BatchText, TableError> {
-        // The text of a column can only be too long if its records exceed any sensible limit.
-        let column = |array: &ArrayRef| match wanted(array.data_type()) {
-            true => TypedColumn::in_table(batch.records.schema_ref(), array).map(Some),
-            false => Ok(None),
-        };
-        let columns: Result<Vec<_>, _> = batch.records.columns().iter().map(column).collect();
-        let columns = columns.map_err(|_| {
-            TableError::at_row(batch.first + 1, Trouble::TooLong { limit: max_record })
-        })?;
-        let too_long = columns.iter().flatten().filter_map(|it| it.first_longer_than(max_record));
-        if let Some(row) = too_long.min() {
-            let trouble = Trouble::TooLong { limit: max_record };
-            return Err(TableError::at_row(batch.first + row as u64 + 1, trouble));
-        }
-        Ok(BatchText { columns, rows: batch.records.num_rows() })
-    }
-
-    pub(super) fn bytes(&self) -> usize {
-        let columns = self.columns.iter().flatten();
-        columns
-            .map(|column| (0..self.rows).map(|row| column.text(row).len() + 4).sum::<usize>())
-            .sum()
-    }
-
-    /// The leaf of each record.
-    pub(super) fn leaves(
-        &self,
-        key: &Prf,
-        first: u64,
-        max_record: usize,
-    ) -> Result<Vec<Hash>, TableError> {
-        // Hashes many records at a time, but not more than fit into the cache.
-        const TOGETHER: usize = 64 << 10;
-        let mut leaves = Vec::with_capacity(self.rows);
-        let (mut bytes, mut ends) = (Vec::with_capacity(TOGETHER), Vec::new());
-        self.records(first, max_record, |_, record| {
-            if bytes.len() + record.len() > TOGETHER {
-                leaves.extend(merkle::leaves(key, merkle::records(&bytes, &ends)));
-                bytes.clear();
-                ends.clear();
-            }
-            bytes.extend_from_slice(record);
-            ends.push(bytes.len());
-            Ok(())
-        })?;
-        leaves.extend(merkle::leaves(key, merkle::records(&bytes, &ends)));
-        Ok(leaves)
-    }
-
-    /// Passes each record to `each`, as the bytes of its leaf, with its row in the batch.
-    pub(super) fn records(
-        &self,
-        first: u64,
-        max_record: usize,
-        mut each: impl FnMut(usize, &[u8]) -> Result<(), TableError>,
-    ) -> Result<(), TableError> {
-        let (mut record, mut total) = (Vec::new(), 0usize);
-        for row in 0..self.rows {
-            record.clear();
-            self.columns.iter().flatten().for_each(|column| column.write(row, &mut record));
-            total = total.saturating_add(record.len());
-            // A dictionary can make a batch of any size from a small file.
-            if record.len() > max_record || total > LARGEST_TEXT {
-                let limit = max_record;
-                return Err(TableError::at_row(first + row as u64 + 1, Trouble::TooLong { limit }));
-            }
-            each(row, &record)?;
-        }
-        Ok(())
-    }
-}
-
-/// The highest size of a batch as text. New text is addressed by 32 bits, and actions may lengthen
-/// it.
-const LARGEST_TEXT: usize = 1 << 30;
-
-impl TextRows for BatchText {
-    fn rows(&self) -> usize {
-        self.rows
-    }
-
-    fn text(&self, row: usize, column: usize) -> &str {
-        self.columns[column].as_ref().map_or("", |column| column.text(row))
-    }
-}
-
-/// Turns batches into text for the executor, and its results into Arrow columns.
-pub(super) struct ParquetCodec<'a> {
-    pub(super) executor: BlockExecutor<'a>,
-    pub(super) stored: Option<&'a StoredTable>,
-    pub(super) released: &'a SchemaRef,
-    pub(super) max_record: usize,
-}
-
-impl ParquetCodec<'_> {
-    pub(super) fn process(
-        &self,
-        batch: &NumberedBatch,
-    ) -> Result<(RecordBatch, BlockFigures), TableError> {
-        let text = BatchText::new(batch, self.max_record)?;
-        let key = &self.executor.terms.keys.input_leaves;
-        let leaves = text.leaves(key, batch.first, self.max_record)?;
-        let origin = origin(batch, &leaves);
-        let columns = match self.stored {
-            Some(stored) => stored.load_unchanged(&origin)?,
-            None => ColumnBlock::encode(&text, text.columns.len(), origin, leaves),
-        };
-        let (done, figures) = self.executor.apply(&columns, false, |_, _| ())?;
-        Ok((self.encode(batch, &text, &done)?, figures))
-    }
-
-    fn encode(
-        &self,
-        batch: &NumberedBatch,
-        text: &BatchText,
-        done: &TransformedBlock,
-    ) -> Result<RecordBatch, TableError> {
-        let mut arrays = Vec::with_capacity(self.released.fields().len());
-        let write = if values::is_by_value(self.released) { values::write } else { text::write };
-        let mut failure: Option<(usize, TableError)> = None;
-        let binding = self.executor.binding;
-        for (c, column) in
-            binding.columns.iter().enumerate().filter(|(c, _)| binding.is_written(*c))
-        {
-            let to = self.released.field(arrays.len()).data_type();
-            let old = batch.records.columns().get(c).cloned();
-            let old = &old.unwrap_or_else(|| new_null_array(to, text.rows));
-            let array = match &done.columns[c] {
-                None => Ok(old.clone()),
-                Some(new) => changed(old, |row| text.text(row, c), new, to, write),
-            };
-            arrays.push(array.unwrap_or_else(|row| {
-                if failure.as_ref().is_none_or(|(first, _)| row < *first) {
-                    let (number, name) = (batch.first + row as u64 + 1, &column.finding.name);
-                    let trouble = Trouble::Fit(text::name(to));
-                    failure = Some((row, TableError::at_cell(number, c + 1, name, trouble)));
-                }
-                old.clone()
-            }));
-        }
-        if let Some((_, error)) = failure {
-            return Err(error);
-        }
-        let mut records = RecordBatch::try_new(self.released.clone(), arrays).map_err(|_| {
-            TableError::at_row(
-                batch.first + 1,
-                Trouble::Parquet(phrase!(
-                    "a column does not match its declared type",
-                    "某列与其声明的类型不符"
-                )),
-            )
-        })?;
-        if done.dropped.contains(&true) {
-            let keep: BooleanArray = done.dropped.iter().map(|dropped| Some(!dropped)).collect();
-            records = filter_record_batch(&records, &keep).expect("one entry a row");
-        }
-        Ok(records)
-    }
-}
-
-/// The new column, made from `old` and the results in `new`. The error is the first row that
-/// doesn't fit the type.
-fn changed<'a>(
-    old: &ArrayRef,
-    text: impl Fn(usize) -> &'a str,
-    new: &NewColumn,
-    to: &DataType,
-    write: fn(&StringArray, &DataType) -> Result<ArrayRef, usize>,
-) -> Result<ArrayRef, usize> {
-    let kept: Vec<bool> =
-        (0..old.len()).map(|row| matches!(new.get(row), NewValue::Kept)).collect();
-    if old.data_type() == to && !kept.contains(&false) {
-        return Ok(old.clone());
-    }
-    let as_text = text::is_text(to);
-    let nulls = old.logical_nulls();
-    let texts: StringArray = (0..old.len())
-        .map(|row| match new.get(row) {
-            NewValue::New(text) => Some(text),
-            NewValue::Removed => None,
-            // Unless the new column is text, a kept value is taken from the old column.
-            NewValue::Kept => (as_text && nulls.as_ref().is_none_or(|nulls| nulls.is_valid(row)))
-                .then(|| text(row)),
-        })
-        .collect();
-    let array = write(&texts, to)?;
-    match as_text || !kept.contains(&true) {
-        true => Ok(array),
-        false => zip(&BooleanArray::from(kept), old, &array).map_err(|_| 0),
-    }
 }

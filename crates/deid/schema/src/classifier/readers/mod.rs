@@ -119,7 +119,7 @@ impl<'a> Candidate<'a> {
 
     /// The percentage of values that are numbers in this range.
     pub(super) fn within(&self, low: f64, high: f64) -> usize {
-        self.profile.percent(|value| text::number(value).is_some_and(|n| low <= n && n <= high))
+        self.profile.percent_of_numbers(|number| low <= number && number <= high)
     }
 
     pub(super) fn numbers(&self) -> usize {
@@ -128,11 +128,11 @@ impl<'a> Candidate<'a> {
 
     /// Whether any value is a number in this range.
     pub(super) fn reaches(&self, low: f64, high: f64) -> bool {
-        self.profile.texts().filter_map(text::number).any(|n| low <= n && n <= high)
+        self.profile.numbers().any(|number| low <= number && number <= high)
     }
 
     pub(super) fn has_fractions(&self) -> bool {
-        self.profile.percent(|value| text::number(value).is_some_and(|n| n.fract() != 0.0)) >= 20
+        self.profile.percent_of_numbers(|number| number.fract() != 0.0) >= 20
     }
 }
 

@@ -28,9 +28,13 @@ use crate::copied_columns::CopiedStretches;
 use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::linkage::{Tie, TieRecipe, patient_columns};
 use crate::outcome::{Protection, TableOutcome};
+use crate::parquet::batch;
+use crate::parquet::coded_rows::RowEncoder;
+use crate::parquet::encode::TypedBlock;
 use crate::parquet::file::{BatchSizes, ParquetSink, ParquetSource};
+use crate::parquet::order::lost;
 use crate::parquet::record::header;
-use crate::parquet::run::{self, ParquetCodec, bind, next, released_schema, spec, width};
+use crate::parquet::run::{self, bind, next, released_schema, spec, width};
 use crate::release::{BlockExecutor, BlockFigures};
 use crate::shared_facts::{SharedFacts, Terms};
 use crate::{IN_PARTS, ParquetTable};
@@ -288,8 +292,8 @@ impl ReleaseCommand {
         let protection = (self.chosen.as_ref(), self.ties.is_some().then_some(ties));
         let (executor, mut assessor) =
             BlockExecutor::new(terms, &binding, protection, spec(&binding, task.total), order);
-        let codec =
-            ParquetCodec { executor, stored: None, released: &schema, max_record: job.max_record };
+        let encoder = RowEncoder::without_dictionaries(&schema);
+        let decoder = encoder.decoder();
         let mut input = cutter(task, source.rows, terms.study.suite());
         let (mut sums, mut patients, mut left_out) =
             (ReleaseSums::new(&binding), Vec::new(), Vec::new());
@@ -298,7 +302,13 @@ impl ReleaseCommand {
         pipeline::run(
             width(job, cut),
             || next(&mut batches, job),
-            |batch| codec.process(&batch),
+            |records| {
+                let source =
+                    batch::encode(&records, Some(&terms.keys.input_leaves), job.max_record)?;
+                let (done, figures) = executor.apply(&source, false, |_, _| ())?;
+                let rows = TypedBlock::new(&binding, &schema, &source, &done)?.rows(&encoder);
+                Ok((decoder.decode(rows.iter().collect()).map_err(lost)?, figures))
+            },
             |(records, done): (RecordBatch, BlockFigures)| {
                 input.extend(&done.leaves);
                 assessor.absorb(done.part);

@@ -1,0 +1,147 @@
+//! A batch of Arrow columns as texts, leaves and encoded columns.
+
+use arrow_array::ArrayRef;
+use arrow_schema::DataType;
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::merkle::{self, Hash};
+use medveil_deid_core::study::Prf;
+
+use super::file::NumberedBatch;
+use super::record::TypedColumn;
+use super::{cells, values};
+use crate::block::{BlockOrigin, ColumnBlock, ColumnForms, TextRows};
+
+/// Encodes a batch. Given the key of its leaves, the block can be released.
+pub(super) fn encode(
+    batch: &NumberedBatch,
+    leaf_key: Option<&Prf>,
+    max_record: usize,
+) -> Result<ColumnBlock, TableError> {
+    let text = BatchText::new(batch, max_record)?;
+    let leaves = leaf_key.map(|key| text.leaves(key, batch.first, max_record)).transpose()?;
+    let origin = BlockOrigin { first: batch.first, bytes: batch.bytes, ..BlockOrigin::default() };
+    let block = ColumnBlock::encode(&text, text.columns.len(), origin);
+    let Some(leaves) = leaves else { return Ok(block) };
+
+    let forms = batch.records.columns().iter().enumerate().map(|(at, array)| {
+        // No column of another type is ever released.
+        match values::is_readable(batch.records.schema_ref(), array.data_type()) {
+            true => cells::forms(array, block.columns[at].codes()),
+            false => ColumnForms::default(),
+        }
+    });
+    let forms = forms.collect();
+    Ok(block.for_release(leaves, forms))
+}
+
+/// A batch as text.
+pub(crate) struct BatchText {
+    pub(super) columns: Vec<Option<TypedColumn>>,
+    pub(super) rows: usize,
+}
+
+impl BatchText {
+    /// Reads all columns.
+    pub(super) fn new(batch: &NumberedBatch, max_record: usize) -> Result<BatchText, TableError> {
+        Self::of(batch, max_record, |_| true)
+    }
+
+    /// Reads the columns that detection can read.
+    pub(super) fn of_readable(
+        batch: &NumberedBatch,
+        max_record: usize,
+    ) -> Result<BatchText, TableError> {
+        Self::of(batch, max_record, |of| values::is_readable(batch.records.schema_ref(), of))
+    }
+
+    fn of(
+        batch: &NumberedBatch,
+        max_record: usize,
+        wanted: impl Fn(&DataType) -> bool,
+    ) -> Result<BatchText, TableError> {
+        // The text of a column can only be too long if its records exceed any sensible limit.
+        let column = |array: &ArrayRef| match wanted(array.data_type()) {
+            true => TypedColumn::in_table(batch.records.schema_ref(), array).map(Some),
+            false => Ok(None),
+        };
+        let columns: Result<Vec<_>, _> = batch.records.columns().iter().map(column).collect();
+        let columns = columns.map_err(|_| {
+            TableError::at_row(batch.first + 1, Trouble::TooLong { limit: max_record })
+        })?;
+        let too_long = columns.iter().flatten().filter_map(|it| it.first_longer_than(max_record));
+        if let Some(row) = too_long.min() {
+            let trouble = Trouble::TooLong { limit: max_record };
+            return Err(TableError::at_row(batch.first + row as u64 + 1, trouble));
+        }
+        Ok(BatchText { columns, rows: batch.records.num_rows() })
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        let columns = self.columns.iter().flatten();
+        columns
+            .map(|column| (0..self.rows).map(|row| column.text(row).len() + 4).sum::<usize>())
+            .sum()
+    }
+
+    /// The leaf of each record.
+    pub(super) fn leaves(
+        &self,
+        key: &Prf,
+        first: u64,
+        max_record: usize,
+    ) -> Result<Vec<Hash>, TableError> {
+        // Hashes many records at a time, but not more than fit into the cache.
+        const TOGETHER: usize = 64 << 10;
+        let mut leaves = Vec::with_capacity(self.rows);
+        let (mut bytes, mut ends) = (Vec::with_capacity(TOGETHER), Vec::new());
+        self.records(first, max_record, |_, record| {
+            if bytes.len() + record.len() > TOGETHER {
+                leaves.extend(merkle::leaves(key, merkle::records(&bytes, &ends)));
+                bytes.clear();
+                ends.clear();
+            }
+            bytes.extend_from_slice(record);
+            ends.push(bytes.len());
+            Ok(())
+        })?;
+        leaves.extend(merkle::leaves(key, merkle::records(&bytes, &ends)));
+        Ok(leaves)
+    }
+
+    /// Passes each record to `each`, as the bytes of its leaf, with its row in the batch.
+    pub(super) fn records(
+        &self,
+        first: u64,
+        max_record: usize,
+        mut each: impl FnMut(usize, &[u8]) -> Result<(), TableError>,
+    ) -> Result<(), TableError> {
+        let (mut record, mut total) = (Vec::new(), 0usize);
+        for row in 0..self.rows {
+            record.clear();
+            self.columns.iter().flatten().for_each(|column| column.write(row, &mut record));
+            total = total.saturating_add(record.len());
+            // A dictionary can make a batch of any size from a small file.
+            if record.len() > max_record || total > LARGEST_TEXT {
+                let limit = max_record;
+                return Err(TableError::at_row(first + row as u64 + 1, Trouble::TooLong { limit }));
+            }
+            each(row, &record)?;
+        }
+        Ok(())
+    }
+}
+
+/// The highest size of a batch as text. New text is addressed by 32 bits, and actions may lengthen
+/// it.
+const LARGEST_TEXT: usize = 1 << 30;
+
+impl TextRows for BatchText {
+    fn rows(&self) -> usize {
+        self.rows
+    }
+
+    #[inline]
+    fn text(&self, row: usize, column: usize) -> &str {
+        self.columns[column].as_ref().map_or("", |column| column.text(row))
+    }
+}
