@@ -191,7 +191,11 @@ impl<'a> RowLabels<'a> {
             None if has_no_dates => row[at].label.parse().ok(),
             None => None,
         };
-        stay::echo(order, [start, end, at].map(|at| row[at].value), days)
+
+        // Earlier stays move the admission, and a repeated discharge with it.
+        let is_date = self.days(row[start].value, row[at].value).is_some();
+        let drift = self.days(row[start].value, row[start].label).filter(|_| is_date).unwrap_or(0);
+        stay::echo(order, [start, end, at].map(|at| row[at].value), days.map(|days| days + drift))
             .is_some_and(|echo| echo == row[at].label || has_no_dates && days.is_some())
     }
 

@@ -384,6 +384,23 @@ fn hidden_stays_of_several_years_are_released() {
 }
 
 #[test]
+fn a_copy_of_the_discharge_follows_a_stay_that_is_shortened_by_years() {
+    let mut visits = "patient_id,sex,admit_date,discharge_date,billed_date\n".to_owned();
+    let date = |day: i32| Date::from_day_number(18_000 + day).unwrap().to_iso();
+    for n in 0..PATIENTS {
+        // The first stay is recoded too, which moves the second.
+        let (sex, second) = (["F", "M"][(n % 2) as usize], n + if n % 6 == 0 { 900 } else { 1 });
+        for (start, days) in [(7 * n, 1 + n), (7 * n + 200, second)] {
+            let dates = [0, days, days].map(|day| date(start + day)).join(",");
+            writeln!(visits, "P{},{sex},{dates}", 70_001 + n).unwrap();
+        }
+    }
+    let rows = Release::of_tables("gbt-37964-controlled", [("v.csv", visits)]).rows("out/v.csv");
+    let whole = Vec::from_iter(rows.iter().filter(|row| !row[3].is_empty()));
+    assert!(whole.len() > PATIENTS as usize && whole.iter().all(|row| row[4] == row[3]));
+}
+
+#[test]
 fn both_ages_of_a_record_count_as_demographics() {
     let ages = look_alikes("age_at_entry,age_at_exit", |n| format!("50,{}", 50 + n / 2 % 10));
     let release = Release::of_tables("hipaa-safe-harbor", ages);
