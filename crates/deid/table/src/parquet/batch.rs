@@ -68,7 +68,8 @@ impl BatchText {
         let columns = columns.map_err(|_| {
             TableError::at_row(batch.first + 1, Trouble::TooLong { limit: max_record })
         })?;
-        let too_long = columns.iter().flatten().filter_map(|it| it.first_longer_than(max_record));
+        let too_long =
+            columns.iter().flatten().filter_map(|column| column.first_longer_than(max_record));
         if let Some(row) = too_long.min() {
             let trouble = Trouble::TooLong { limit: max_record };
             return Err(TableError::at_row(batch.first + row as u64 + 1, trouble));
