@@ -8,7 +8,7 @@ use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::file_keys::FileKeys;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{Csv, Protection, TableContext, TableFormat, Terms};
+use medveil_table::{Codec, Protection, TableContext, Terms};
 use proptest::prelude::*;
 
 use crate::*;
@@ -70,7 +70,15 @@ fn run(plan: &Plan, csv: &str) -> Report {
     input.write_all(csv.as_bytes()).unwrap();
     input.rewind().unwrap();
     let size = csv.len() as u64;
-    let outcome = Csv.deidentify(input, size, &mut Vec::new(), &terms, protection, &job).unwrap();
+    let outcome = medveil_table::release(
+        Codec::Csv.input(input),
+        size,
+        Some(&mut Vec::new()),
+        &terms,
+        protection,
+        &job,
+    )
+    .unwrap();
     let file = FileReport::of_table("t.csv", plan, &outcome);
     Report::new(plan, "s", vec![file]).at("2026-01-02").bound_to([1; 32], [2; 32])
 }

@@ -93,7 +93,7 @@ pub fn count_at(
 ) -> Result<Table, DatasetError> {
     let found = Discovery::as_stated(&[request.input.to_owned()], &Default::default())?;
     let mut source = single(request.input, found.without_hidden().report_skipped())?;
-    source.table()?;
+    source.codec()?;
     parts::require_all(&source)?;
     cache_heads(std::slice::from_mut(&mut source), job);
     let job = &source.job(job);
@@ -106,7 +106,7 @@ pub fn count_at(
     check_roles(request)?;
     let subject = subject.or(medveil_table::subject_of(&columns)).map(str::to_owned);
     if let Some(subject) = &subject {
-        let rounded = source.table()?.refuse_rounded(open(&source)?, subject, job);
+        let rounded = medveil_table::refuse_rounded(open(&source)?, subject, job);
         rounded.map_err(|error| in_file(&source.path, error))?;
     }
     check_identifiers(request, &source, &columns)?;
@@ -126,7 +126,10 @@ pub fn count_at(
             !parts.iter().any(|names| names.iter().any(|other| other == name))
         },
     };
-    let surveyed = source.table()?.survey(open(&source)?, &sought, job);
+    let surveyed = match source.spread() {
+        Some(spread) => spread.survey(open(&source)?, &sought, job),
+        None => medveil_table::survey(open(&source)?, &sought, job),
+    };
     let (survey, hidden) = surveyed.map_err(|error| in_file(&source.path, error))?;
     if let Some(Hidden { name, kind, cells }) = hidden.into_iter().next() {
         return Err(in_file(
@@ -209,7 +212,10 @@ impl Table {
         let mut place = Output::new(place, packing, scratch).map_err(failed)?;
         let mut output = BufWriter::with_capacity(1 << 20, place.text());
         let (input, job) = (open(&self.source)?, &self.source.job(job));
-        let recoded = self.source.table()?.recode(input, &mut output, &self.roles, recoding, job);
+        let recoded = match self.source.spread() {
+            Some(spread) => spread.recode(input, &self.roles, recoding),
+            None => medveil_table::recode(input, &mut output, &self.roles, recoding, job),
+        };
         let mut recoded = recoded.map_err(|error| in_file(&self.source.path, error))?;
         if recoded.rows + recoded.empty_rows != self.problem.tuples.rows() + self.nobody {
             return Err(unusable(message!(
@@ -245,13 +251,14 @@ impl Table {
             self.problem.tuples.rows().div_ceil(2 * workload.max_records.max(1) as u64).max(1);
         let wanted = |name: &str| !self.roles.dropped.iter().any(|dropped| dropped == name);
         let read = |source: &Source, job: &Job<'_>| {
-            let columns = source.table()?.columns(open(source)?, &wanted, stride, job);
-            let columns = columns.map_err(|error| in_file(&source.path, error))?;
+            let rows = (stride, &medveil_table::Filter::default());
+            let columns = medveil_table::select(open(source)?, &wanted, rows, job);
+            let (columns, _) = columns.map_err(|error| in_file(&source.path, error))?;
             Columns::new(columns).map_err(DatasetError::Workload)
         };
         let job = &self.source.job(job);
         let raw = read(&self.source, job)?;
-        let hints = self.source.table()?.release_hints(open(&self.source)?, job);
+        let hints = medveil_table::release_hints(open(&self.source)?, job);
         let hints = hints.map_err(|error| in_file(&self.source.path, error))?;
         let released = only(released)?;
         let released = read(&released, &Job { hints, ..*job })?;
@@ -275,7 +282,7 @@ fn in_file(path: &Path, error: TableError) -> DatasetError {
 
 fn table_source(path: &Path) -> Result<Source, DatasetError> {
     let source = only(path)?;
-    source.table()?;
+    source.codec()?;
     parts::require_all(&source)?;
     Ok(source)
 }
@@ -473,7 +480,7 @@ fn values_of(
     job: &Job<'_>,
 ) -> Result<BTreeMap<String, BTreeSet<String>>, DatasetError> {
     let failed = |error| in_file(&source.path, error);
-    let distinct = source.table()?.distinct(open(source)?, wanted, MOST_VALUES, job);
+    let distinct = medveil_table::distinct(open(source)?, wanted, MOST_VALUES, job);
     let of_column = |column: Distinct| match column.values {
         Some(values) => Ok((column.name, values.into_iter().collect())),
         None => {
@@ -523,7 +530,7 @@ fn count_tuples(
         );
     }
     let persons = population.map(open).transpose()?;
-    source.table()?.count(survey, persons, roles, job).map_err(|error| {
+    medveil_table::count(survey, persons, roles, job).map_err(|error| {
         match (error.trouble, population) {
             (Trouble::Population(error), Some(population)) => in_file(&population.path, *error),
             (trouble, _) => in_file(&source.path, TableError { place: error.place, trouble }),

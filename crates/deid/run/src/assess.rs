@@ -1,6 +1,5 @@
 //! Measures the risk of a table without changing it.
 
-use std::fs::File;
 use std::path::Path;
 
 use medveil_deid_core::assess::{
@@ -10,7 +9,7 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::ReleaseModel;
 use medveil_deid_core::risk::{Population, PopulationRisk, SampleError};
-use medveil_table::{Attributes, TableFormat};
+use medveil_table::{Attributes, TableInput};
 use medveil_words::Language;
 use serde_json::{Value, json};
 
@@ -42,7 +41,7 @@ pub fn measure(
     job: &Job<'_>,
 ) -> Result<Assessed, DatasetError> {
     let (format, assessment) =
-        read(path, job, |table, input, job| table.measure(input, attributes, job))?;
+        read(path, job, |input, job| medveil_table::measure(input, attributes, job))?;
     Ok(Assessed { file: path.display().to_string(), format, assessment })
 }
 
@@ -50,10 +49,10 @@ pub fn measure(
 fn read<T>(
     path: &Path,
     job: &Job<'_>,
-    reader: impl FnOnce(&dyn TableFormat, File, &Job<'_>) -> Result<T, TableError>,
+    reader: impl FnOnce(TableInput<'_>, &Job<'_>) -> Result<T, TableError>,
 ) -> Result<T, DatasetError> {
     let source = only(path)?;
-    let read = reader(source.table()?, open(&source)?, &source.job(job));
+    let read = reader(open(&source)?, &source.job(job));
     read.map_err(|error| DatasetError::Table { file: path.display().to_string(), error })
 }
 
@@ -72,8 +71,8 @@ impl Assessed {
     /// Adds the counts from a table of the population. It must have the same quasi-identifiers, and
     /// the same job reads it.
     pub fn in_table(mut self, population: &Path, job: &Job<'_>) -> Result<Assessed, DatasetError> {
-        let counted = read(population, job, |table, input, job| {
-            table.count_in(input, &self.assessment, job)
+        let counted = read(population, job, |input, job| {
+            medveil_table::count_in(input, &self.assessment, job)
         })?;
         let done = self.assessment.count_in(&counted);
         self.or_refuse(done)

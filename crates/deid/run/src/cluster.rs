@@ -1,6 +1,6 @@
 //! Finds the tables of a run that lie on a cluster.
 //!
-//! Their passes go through [`TableFormat`](medveil_table::TableFormat) like any other. Only the
+//! Their passes have the same results as those of any other table. Only the
 //! steps that combine all tables ask here where to run.
 
 use std::path::Path;

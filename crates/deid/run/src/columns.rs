@@ -75,14 +75,15 @@ impl Source {
     ) -> Result<(TableColumns, Option<u64>), DatasetError> {
         let fail = |error| DatasetError::Table { file: self.path.display().to_string(), error };
         let job = &self.job(job);
-        let table = self.table()?;
+        self.codec()?;
         let findings = crate::kinds::of_source(self, job).map_err(fail)?;
         let (wanted, filter) = wanted(&self.name, &findings);
         let is_wanted = |name: &str| wanted.iter().any(|other| other == name);
         let (columns, rows) = if wanted.is_empty() {
             (Vec::new(), None)
         } else {
-            table.select_counted(open(self)?, &is_wanted, &filter, job).map_err(fail)?
+            let selected = medveil_table::select(open(self)?, &is_wanted, (1, &filter), job);
+            selected.map(|(columns, rows)| (columns, Some(rows))).map_err(fail)?
         };
         Ok((TableColumns { name: self.name.clone(), findings, columns }, rows))
     }

@@ -21,11 +21,10 @@ pub fn distinct_values_in(
 ) -> Result<BTreeMap<String, Option<Vec<String>>>, DatasetError> {
     let mut all: BTreeMap<String, Option<Vec<String>>> = BTreeMap::new();
     let wanted = |name: &str| columns.contains(name);
-    for source in sources {
+    for source in sources.iter().filter(|source| source.format.table().is_some()) {
         let fail = |error| DatasetError::Table { file: source.path.display().to_string(), error };
         let job = &source.job(job);
-        let Some(table) = source.format.table() else { continue };
-        for column in table.distinct(open(source)?, &wanted, limit, job).map_err(fail)? {
+        for column in medveil_table::distinct(open(source)?, &wanted, limit, job).map_err(fail)? {
             let known = all.entry(column.name).or_insert_with(|| Some(Vec::new()));
             *known = match (known.take(), column.values) {
                 (Some(mut known), Some(more)) => {

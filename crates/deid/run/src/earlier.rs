@@ -299,7 +299,7 @@ fn of_file(
         let job = &Job { hints: hints.unwrap_or_default(), ..*job };
         return released_variables::patients(&source, model, columns, job);
     }
-    let persons = source.table()?.patients(input, &file.format, columns, job);
+    let persons = medveil_table::patients(input, &file.format, columns, job);
     let persons = persons.map_err(|error| DatasetError::Table { file: shown(), error })?;
     persons.ok_or_else(|| {
         fault(

@@ -100,8 +100,8 @@ pub(super) fn after_scan(
 }
 
 fn first(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, TableError> {
-    let Ok(table) = source.table() else { return Ok(Vec::new()) };
-    table.kinds(source.input()?, &|_| true, job)
+    let Some(codec) = source.format.table() else { return Ok(Vec::new()) };
+    medveil_table::kinds(source.open_table(codec)?, job)
 }
 
 fn revised(
@@ -127,10 +127,14 @@ fn sample(
     job: &Job<'_>,
 ) -> Result<(u64, Vec<(usize, ColumnFinding)>), TableError> {
     let columns: Vec<usize> = (0..findings.len()).filter(|at| wanted(&findings[*at])).collect();
-    let table = source.table().ok().filter(|_| !source.as_stored && !columns.is_empty());
-    let Some(table) = table else { return Ok((0, Vec::new())) };
-    let samples = match table.sample(source.input()?, &columns, &Job { progress: &|_| (), ..*job })
-    {
+    let codec = source.format.table().filter(|_| !source.as_stored && !columns.is_empty());
+    let Some(codec) = codec else { return Ok((0, Vec::new())) };
+    let (input, job) = (source.open_table(codec)?, &Job { progress: &|_| (), ..*job });
+    let sampled = match source.spread() {
+        Some(spread) => spread.sample(input, &columns, job),
+        None => medveil_table::sample(input, &columns, 0, job),
+    };
+    let samples = match sampled {
         // The pass that reads the records reports this, with the column.
         Err(error) if is_malformed(&error.trouble) => Default::default(),
         other => other?,

@@ -2,8 +2,6 @@
 //!
 //! Inference and its check compare columns with each other, so larger inputs would seem to hang.
 
-use std::cell::Cell;
-
 use medveil_deid_core::job::Job;
 
 use crate::error::DatasetError;
@@ -23,13 +21,7 @@ pub(super) fn check_tables(sources: &[Source]) -> Result<(), DatasetError> {
 
 /// Reads only the header. If that fails, the next pass over the table says why.
 pub(super) fn check_columns(source: &Source, job: &Job<'_>) -> Result<(), DatasetError> {
-    let columns = Cell::new(0);
-    let count_and_skip = |_: &str| {
-        columns.update(|count| count + 1);
-        false
-    };
-    _ = source.table()?.kinds(open(source)?, &count_and_skip, job);
-    let columns = columns.get();
+    let columns = medveil_table::names(open(source)?, job).map_or(0, |names| names.len());
     if columns <= MAX_COLUMNS {
         return Ok(());
     }

@@ -16,10 +16,10 @@ impl Source {
         job: &Job<'_>,
         each: &mut (dyn FnMut(Vec<&str>) -> ControlFlow<()> + Send),
     ) -> Result<(), DatasetError> {
-        let (table, job) = (self.table()?, self.job(job));
+        let job = self.job(job);
         let fail = |error| DatasetError::Table { file: self.name.clone(), error };
-        let columns = table.kinds(open(self)?, &|_| true, &job).map_err(fail)?;
-        let mut flow = each(columns.iter().map(|column| column.name.as_str()).collect());
+        let names = medveil_table::names(open(self)?, &job).map_err(fail)?;
+        let mut flow = each(names.iter().map(String::as_str).collect());
         let stop = AtomicBool::new(false);
         let mut read_block = |block: &dyn Cells| {
             let row = |row| (0..block.columns()).map(|at| block.text(row, at)).collect::<Vec<_>>();
@@ -28,7 +28,7 @@ impl Source {
             }
             stop.store(flow.is_break() || job.check().is_err(), Ordering::Relaxed);
         };
-        let result = table.cells(open(self)?, &mut read_block, &Job { cancelled: &stop, ..job });
+        let result = self.cells(&mut read_block, &Job { cancelled: &stop, ..job })?;
         if flow.is_break() { Ok(()) } else { result.map_err(fail) }
     }
 }

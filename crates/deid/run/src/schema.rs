@@ -370,15 +370,14 @@ pub(super) fn read_whole(
     job: &Job<'_>,
     each: &mut (dyn FnMut(&dyn Cells) + Send),
 ) -> Result<bool, DatasetError> {
-    let (table, file) = (source.table()?, open(source)?);
     let mut variables = source.shape.as_deref().map(VariableReader::new);
     let each = &mut |block: &dyn Cells| match &mut variables {
         Some(variables) => each(&variables.read(block)),
         None => each(block),
     };
     let result = match &source.stored {
-        Some(stored) => table.stored_cells(file, stored, each, job),
-        None => table.cells(file, each, job),
+        Some(stored) => medveil_table::stored_cells(open(source)?, stored, each, job),
+        None => source.cells(each, job)?,
     };
     Ok(tolerate(source, result)?.is_some())
 }

@@ -12,9 +12,7 @@ impl Source {
     /// # Errors
     /// The source is no table, or cannot be read.
     pub fn headers(&self, job: &Job<'_>) -> Result<Vec<String>, DatasetError> {
-        let findings = self.table()?.kinds(open(self)?, &|_| true, &self.job(job));
-        let findings = findings.map_err(|error| self.table_error(error))?;
-        Ok(findings.into_iter().map(|finding| finding.name).collect())
+        medveil_table::names(open(self)?, &self.job(job)).map_err(|error| self.table_error(error))
     }
 
     /// Passes every block of a table's records to `each`, in order.
@@ -26,8 +24,7 @@ impl Source {
         job: &Job<'_>,
         each: &mut (dyn FnMut(&dyn Cells) + Send),
     ) -> Result<(), DatasetError> {
-        let read = self.table()?.cells(open(self)?, each, &self.job(job));
-        read.map_err(|error| self.table_error(error))
+        self.cells(each, &self.job(job))?.map_err(|error| self.table_error(error))
     }
 
     fn table_error(&self, error: medveil_table::TableError) -> DatasetError {

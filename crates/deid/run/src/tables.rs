@@ -22,7 +22,6 @@ pub(super) fn release(
     place: Place<'_>,
     job: &Job<'_>,
 ) -> Result<TableOutcome, DatasetError> {
-    let table = source.table()?;
     let scratch = || place.scratch();
     let job = &terms.job(job);
     let beside = TableContext { scratch: Some(&scratch), in_parts: source.in_parts, ..beside };
@@ -35,14 +34,24 @@ pub(super) fn release(
     let searches =
         request.plan.privacy.as_ref().is_some_and(Privacy::asks) && !request.plan.recodes_locally();
     let (job, generalisation) = if searches {
-        let found = table.search(open(source)?, terms, request.folder, &halved);
+        let found = match source.spread() {
+            Some(spread) => spread.search(open(source)?, terms, request.folder, &halved),
+            None => medveil_table::search(open(source)?, terms, request.folder, &halved),
+        };
         (&halved, found.map_err(fail)?)
     } else {
         (job, generalisation)
     };
     let protection = Protection { generalisation, ties };
     place.write(source, |output| {
-        table.deidentify(open(source)?, source.size, output, terms, protection, job).map_err(fail)
+        let input = open(source)?;
+        let released = match source.spread() {
+            Some(spread) => spread.release(input, terms, protection, job),
+            None => {
+                medveil_table::release(input, source.size, Some(output), terms, protection, job)
+            }
+        };
+        released.map_err(fail)
     })
 }
 

@@ -7,10 +7,12 @@ use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::order::Order;
 use medveil_treatment::TableTreatment;
 
-use crate::block::{ColumnBlock, StoredTable};
+use crate::block::{ColumnBlock, ReadExtent, StoredTable};
 use crate::parquet::values::ColumnTypes;
-use crate::pass;
-use crate::reader::{ReadExtent, TableReader};
+use crate::{column_kinds, pass, writer};
+
+use crate::input::TableInput;
+use crate::reader::TableReader;
 use crate::shared_facts::Terms;
 
 /// A source table under a plan.
@@ -30,9 +32,32 @@ pub struct SourceBlock<'a> {
     pub leaves: &'a [Hash],
 }
 
+/// What the plan requires of a table with `size` bytes.
+///
+/// # Errors
+/// The plan does not fit the table, or its beginning has a fault.
+pub fn treat(
+    input: TableInput<'_>,
+    size: u64,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+) -> Result<TreatedTable, TableError> {
+    let job = &Job { hints: job.hints.with(terms.plan), ..*job };
+    let mut reader = TableReader::open(input, job)?;
+    let treatment = reader.with_head(job, |head| column_kinds::treat(head, terms, job))?;
+    let types = match &reader {
+        TableReader::Csv(_) => ColumnTypes::default(),
+        TableReader::Parquet(reader) => ColumnTypes::of(reader.source.schema()),
+    };
+    Ok(TreatedTable { treatment, order: writer::order(&reader, size, terms), types })
+}
+
 /// Runs `work` on every block, on all threads and in any order.
-pub(crate) fn source_blocks<R: TableReader>(
-    input: R::Input,
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn source_blocks(
+    input: TableInput<'_>,
     terms: &Terms<'_>,
     stored: Option<&StoredTable>,
     work: &(dyn Fn(SourceBlock<'_>) -> Result<(), TableError> + Sync),
@@ -46,6 +71,12 @@ pub(crate) fn source_blocks<R: TableReader>(
     };
     match stored.filter(|stored| stored.serves(job) && stored.is_complete()) {
         Some(stored) => pass::replay(stored, extent, job, &work, &mut Ok),
-        None => R::open(input, job)?.encode(extent, &terms.keys.input_leaves, job, &work, &mut Ok),
+        None => TableReader::open(input, job)?.encode(
+            extent,
+            &terms.keys.input_leaves,
+            job,
+            &work,
+            &mut Ok,
+        ),
     }
 }

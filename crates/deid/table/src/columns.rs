@@ -9,6 +9,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::utility::Column;
 
 use crate::block::TextRows;
+use crate::input::TableInput;
 use crate::reader::TableReader;
 
 pub(crate) type NamedColumns = Vec<(String, Column)>;
@@ -30,18 +31,22 @@ pub struct Filter<'a> {
 
 /// Reads every `stride`-th record that `filter` lets pass, in the columns whose names `wanted`
 /// accepts. Also returns the number of records that `filter` saw.
-pub(super) fn select<R: TableReader>(
-    input: R::Input,
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn select(
+    input: TableInput<'_>,
     wanted: &dyn Fn(&str) -> bool,
     (stride, filter): (u64, &Filter<'_>),
     job: &Job<'_>,
 ) -> Result<(NamedColumns, u64), TableError> {
     let mut seen = 0;
-    let mut table = R::open(input, job)?;
+    let mut table = TableReader::open(input, job)?;
     let (mut growing, numbers) = GrowingColumns::new(table.names(), wanted, filter);
     table.read(
+        &numbers,
         job,
-        |rows, first| sampled(rows, first, &numbers, stride),
+        |rows| Ok(sampled(rows, rows.first, &numbers, stride)),
         |part, bytes| {
             seen += part.first().map_or(0, |column| column.codes().len()) as u64;
             growing.absorb(&part).map(|()| (job.progress)(bytes))
@@ -162,7 +167,6 @@ mod tests {
     use medveil_deid_core::csv::dialect::Hints;
 
     use super::*;
-    use crate::csv::reader::CsvReader;
 
     #[test]
     fn every_nth_record_is_taken_whatever_the_blocks() {
@@ -181,7 +185,7 @@ mod tests {
             };
             let rows = (1000, &Filter::default());
             let (columns, _) =
-                select::<CsvReader<_>>(text.as_bytes(), &|name| name != "c", rows, &job).unwrap();
+                select(TableInput::of_csv(&text), &|name| name != "c", rows, &job).unwrap();
             let names: Vec<&str> = columns.iter().map(|(name, _)| name.as_str()).collect();
             assert_eq!(names, ["a", "b"]);
             let expected: Vec<String> = (0..50).map(|i| (i * 1000).to_string()).collect();

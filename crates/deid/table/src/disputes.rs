@@ -4,22 +4,26 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 
 use crate::bind::Binding;
-use crate::block::{ColumnBlock, StoredTable};
+use crate::block::{ColumnBlock, ReadExtent, StoredTable};
 use crate::copied_columns::{CopiedStretches, CopyTest};
 use crate::execute::{BlockSelection, transform};
+use crate::input::TableInput;
 use crate::pass::BoundTable;
-use crate::reader::{ReadExtent, TableReader};
 use crate::shared_facts::Terms;
 use crate::watch::is_watched;
 
-/// See [`TableFormat::test_kept_columns`](crate::TableFormat::test_kept_columns).
-pub(crate) fn test_kept_columns<R: TableReader>(
-    input: R::Input,
+/// Notes what speaks against the kept columns, as a [release](crate::release) does. Returns `false`
+/// if only that can tell all of it.
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn test_kept_columns(
+    input: TableInput<'_>,
     terms: &Terms<'_>,
     stored: Option<&StoredTable>,
     job: &Job<'_>,
 ) -> Result<bool, TableError> {
-    let mut table = BoundTable::<R>::open(input, terms, job)?;
+    let mut table = BoundTable::open(input, terms, job)?;
     // A copy may show only once the rows that interrupt it are dropped.
     if (0..table.binding.columns.len()).any(|at| table.binding.drops_records(terms.plan, at)) {
         return Ok(false);

@@ -8,6 +8,7 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 
 use crate::block::TextRows;
+use crate::input::TableInput;
 use crate::reader::TableReader;
 
 /// The distinct values of one column.
@@ -35,26 +36,30 @@ impl fmt::Debug for Distinct {
 
 /// The distinct values of the columns whose names `wanted` accepts. At most `limit` values are held
 /// for each column.
-pub(super) fn distinct<R: TableReader>(
-    input: R::Input,
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn distinct(
+    input: TableInput<'_>,
     wanted: &dyn Fn(&str) -> bool,
     limit: usize,
     job: &Job<'_>,
 ) -> Result<Vec<Distinct>, TableError> {
-    let mut table = R::open(input, job)?;
+    let mut table = TableReader::open(input, job)?;
     let columns = Vec::from_iter((0..table.names().len()).filter(|at| wanted(&table.names()[*at])));
     let mut sets = vec![Some(HashSet::default()); columns.len()];
     // The flag for a column beyond the limit only saves work. It never changes the result.
     let is_full = Vec::from_iter(columns.iter().map(|_| AtomicBool::new(false)));
     table.read(
+        &columns,
         job,
-        |rows, _| {
-            Vec::from_iter(columns.iter().zip(&is_full).map(|(at, is_full)| {
+        |rows| {
+            Ok(Vec::from_iter(columns.iter().zip(&is_full).map(|(at, is_full)| {
                 if is_full.load(Ordering::Relaxed) {
                     return Vec::new();
                 }
                 HashSet::from_iter(rows.column(*at)).into_iter().map(String::from).collect()
-            }))
+            })))
         },
         |block, bytes| {
             for ((set, values), is_full) in sets.iter_mut().zip(block).zip(&is_full) {
@@ -84,7 +89,6 @@ mod tests {
     use medveil_deid_core::csv::dialect::Hints;
 
     use super::*;
-    use crate::csv::reader::CsvReader;
 
     fn distinct(text: &str, limit: usize, threads: usize) -> Vec<Distinct> {
         let cancelled = AtomicBool::new(false);
@@ -96,8 +100,7 @@ mod tests {
             cancelled: &cancelled,
             progress: &|_| {},
         };
-        super::distinct::<CsvReader<_>>(text.as_bytes(), &|name| name != "skip", limit, &job)
-            .unwrap()
+        super::distinct(TableInput::of_csv(text), &|name| name != "skip", limit, &job).unwrap()
     }
 
     #[test]

@@ -8,11 +8,11 @@ use medveil_deid_core::study::Study;
 use medveil_treatment::Fate;
 
 use crate::bind::Binding;
-use crate::block::{ColumnBlock, NewValue};
+use crate::block::{ColumnBlock, NewValue, ReadExtent};
 use crate::execute::{BlockSelection, transform};
 use crate::fingerprints::{NO_ID, id, identity_space, ids, patient_ids};
+use crate::input::TableInput;
 use crate::pass::BoundTable;
-use crate::reader::{ReadExtent, TableReader};
 use crate::repeated::{ChangedNumber, ChangedNumbers, SampledVisits};
 use crate::shared_facts::{SharedFacts, Terms, ranks};
 use crate::summary::is_changed;
@@ -29,15 +29,18 @@ pub struct WantedFacts {
 }
 
 /// Gathers from a table the facts that other tables need.
-pub(super) fn gather<R: TableReader>(
-    input: R::Input,
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn gather(
+    input: TableInput<'_>,
     terms: &Terms<'_>,
     wanted: WantedFacts,
     into: &mut SharedFacts,
     job: &Job<'_>,
 ) -> Result<(), TableError> {
     let stored = into.stored.get(terms.beside.file).cloned();
-    BoundTable::<R>::open(input, terms, job)?.scan(
+    BoundTable::open(input, terms, job)?.scan(
         if wanted.changed { ReadExtent::CellsAndLeaves } else { ReadExtent::Cells },
         stored.as_deref(),
         |binding, rows| BlockFacts::gather(wanted, terms, binding, rows),
@@ -50,27 +53,30 @@ pub(super) fn gather<R: TableReader>(
 
 /// Finds the columns of a table that repeat numbers which other tables change. `changed` names
 /// those columns with their files.
-pub(super) fn compare<R: TableReader>(
-    input: R::Input,
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn compare(
+    input: TableInput<'_>,
     terms: &Terms<'_>,
     changed: &[(String, String)],
     shared: &mut SharedFacts,
     job: &Job<'_>,
 ) -> Result<(), TableError> {
-    let seen = sample_visits::<R>(input, terms, shared, job)?;
+    let seen = sample_visits(input, terms, shared, job)?;
     shared.changed.conclude(terms.beside.file, changed, seen);
     Ok(())
 }
 
 /// Reads what a table has about the sampled visits.
-pub(super) fn sample_visits<R: TableReader>(
-    input: R::Input,
+pub(super) fn sample_visits(
+    input: TableInput<'_>,
     terms: &Terms<'_>,
     shared: &SharedFacts,
     job: &Job<'_>,
 ) -> Result<SampledVisits, TableError> {
     let mut seen = SampledVisits::default();
-    BoundTable::<R>::open(input, terms, job)?.scan(
+    BoundTable::open(input, terms, job)?.scan(
         ReadExtent::Cells,
         shared.stored.get(terms.beside.file).map(AsRef::as_ref),
         |binding, rows| Ok(shared.changed.compare_block(binding, rows)),

@@ -2,7 +2,7 @@
 //!
 //! **Internal:** users reach it through `medveil-deid`.
 //!
-//! [`TableFormat`] is the interface for tables of any format.
+//! Each job is one function that takes a [`TableInput`]. A format only decodes and encodes.
 //!
 //! A binding holds the plan's decision for every column. The executors stream records through it
 //! on all cores. They hash input and output, so that a receipt can bind both.
@@ -12,7 +12,7 @@
 //!
 //! | module | subject |
 //! |---|---|
-//! | `format`, `reader` | the interface for callers; the one on which shared jobs are written |
+//! | `input`, `head`, `reader`, `writer` | a table of any format; its first records; its codecs |
 //! | [`csv`], `parquet` | the formats, a folder each |
 //! | `outcome`, `memo` | the result for one table; cached findings |
 //! | `block`, `pass`, `release` | encoded columns; the passes that look at them; the last pass |
@@ -23,6 +23,7 @@
 //! | `screen`, `watch`, `answers`, `implied_ages` | cells that must go although a rule keeps them |
 //! | `copied_columns` | kept columns that repeat a protected one |
 //! | `disputes` | tests the kept columns without a release |
+//! | `search`, `anonymize` | the passes of a global search, with and without a plan |
 //! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
 //! | `local` | local recoding of all tables together |
 //! | `register` | the patients and the frozen labels of a study's deliveries |
@@ -31,9 +32,10 @@
 //! | `summary`, `gather`, `shared_facts` | what the tables of a run must know of each other |
 //! | `fingerprints`, `repeated`, `linkage`, `contributions` | patients and numbers in many tables |
 //! | `assess` | feeds the figures of one table |
-//! | `measure`, `columns`, `distinct` | risk, columns and values, without a release |
+//! | `inspect`, `measure`, `columns`, `distinct` | kinds, risk and values, without a release |
 
 mod account;
+mod anonymize;
 mod answers;
 mod assess;
 mod bind;
@@ -49,10 +51,13 @@ mod disputes;
 mod distinct;
 mod execute;
 mod fingerprints;
-mod format;
+
 mod gather;
 mod generalise;
+mod head;
 mod implied_ages;
+mod input;
+mod inspect;
 mod kernel;
 mod knowledge;
 mod linkage;
@@ -72,6 +77,7 @@ mod release;
 mod repeated;
 mod sample;
 mod screen;
+mod search;
 mod shared_facts;
 mod summary;
 mod survey;
@@ -79,6 +85,7 @@ mod transformed;
 mod trial;
 mod variables;
 mod watch;
+mod writer;
 
 pub use medveil_deid_core::csv::dialect::{Dialect, Hints};
 pub use medveil_deid_core::csv::encoding::{Encoding, note_reader, note_text, text_of};
@@ -94,30 +101,38 @@ pub use medveil_treatment::{SUBJECT_KINDS, subject_of};
 
 pub use crate::assess::Attributes;
 pub use crate::block::StoredTable;
-pub use crate::checked::{SourceBlock, TreatedTable};
-pub use crate::columns::{Filter, Test};
+pub use crate::checked::{SourceBlock, TreatedTable, source_blocks, treat};
+pub use crate::columns::{Filter, Test, select};
 pub use crate::csv::cached::CachedCsv;
-pub use crate::csv::format::Csv;
+
+pub use crate::anonymize::{count, recode, survey};
 pub use crate::csv::open::clean_csv;
-pub use crate::distinct::Distinct;
+pub use crate::disputes::test_kept_columns;
+pub use crate::distinct::{Distinct, distinct};
 pub use crate::fingerprints::visit_id;
-pub use crate::format::{TableFormat, Written};
-pub use crate::gather::WantedFacts;
+pub use crate::gather::{WantedFacts, compare, gather};
 pub use crate::generalise::Generalisation;
-pub use crate::linkage::{Tie, fingerprint_in};
+pub use crate::input::{Codec, TableInput};
+pub use crate::inspect::{Written, cells, hash, kinds, names, refuse_rounded, release_hints, scan};
+pub use crate::linkage::{Tie, fingerprint_in, patients, patients_of_parts};
+pub use crate::linking::rehearse;
 pub use crate::local::{
     Band, Conflict, Labelling, LocalRecoding, Observations, Recoder, Tightening, Timelines,
-    TraitOutcome, Waiting, WayOut,
+    TraitOutcome, Waiting, WayOut, observe,
 };
+pub use crate::measure::{count_in, measure};
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::chunks::Chunks as ParquetChunks;
 pub use crate::parquet::description::ParquetDescription;
-pub use crate::parquet::format::Parquet;
+pub use crate::pass::stored_cells;
+pub use crate::release::release;
+pub use crate::search::search;
+
 pub use crate::parquet::loan::{Lender, Loan};
 pub use crate::parquet::logical::frame_types;
 pub use crate::parquet::merge::merge_partitions;
 pub use crate::parquet::part::{ParquetRecords, write_records};
-pub use crate::parquet::parts::{IN_PARTS, hash_parts, patients_of_parts};
+pub use crate::parquet::parts::{IN_PARTS, hash_parts};
 pub use crate::parquet::record as parquet_record;
 pub use crate::parquet::spread::exchange;
 pub use crate::parquet::spread::partition::Partition;
@@ -128,8 +143,8 @@ pub use crate::parquet::zone::{TimeZone, UnknownTimeZone};
 pub use crate::patient_rows::{FoundRow, LinkedTable, PatientRows};
 pub use crate::recode::{Counted, Recoded, Roles};
 pub use crate::repeated::Repeated;
-pub use crate::sample::ColumnSamples;
+pub use crate::sample::{ColumnSamples, sample};
 pub use crate::shared_facts::{SharedFacts, TableContext, Terms};
-pub use crate::summary::{Grain, TableSummary};
+pub use crate::summary::{Grain, TableSummary, look};
 pub use crate::survey::{Column, Sought, Survey};
 pub use crate::watch::{Hidden, is_watched};

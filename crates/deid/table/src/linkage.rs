@@ -1,10 +1,14 @@
 //! Follows the patients of a table through its release, and ties them to earlier releases.
 
+use std::fs::File;
+use std::io;
+
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::{SEED, push, spread};
 use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site, Transform};
 use medveil_deid_core::as_json;
 use medveil_deid_core::cell::{identity, text};
+use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Class;
@@ -16,6 +20,7 @@ use medveil_treatment::names;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, TextRows};
+use crate::input::{Codec, TableInput};
 use crate::reader::TableReader;
 use crate::transformed::TransformedBlock;
 
@@ -183,16 +188,51 @@ impl<'a> PatientFollower<'a> {
     }
 }
 
-/// The patients of a released table, by their pseudonyms in it.
-pub(super) fn patients<R: TableReader>(
-    input: R::Input,
+/// The patients of a release, read by the columns that its receipt names. `None` if the receipt
+/// describes another format.
+///
+/// # Errors
+/// The first fault in the order of the file; a column that is missing.
+pub fn patients(
+    input: TableInput<'_>,
+    described: &str,
+    columns: &PatientColumns,
+    job: &Job<'_>,
+) -> Result<Option<Persons>, TableError> {
+    let hints = match (input.codec, Dialect::from_description(described)) {
+        (Codec::Parquet, _) => job.hints,
+        (Codec::Csv, Some(dialect)) => Hints { clean: true, ..dialect.hints() },
+        (Codec::Csv, None) => return Ok(None),
+    };
+    read_patients(input, columns, &Job { hints, ..*job }).map(Some)
+}
+
+/// The patients of a released table in several Parquet files, by their pseudonyms in it.
+///
+/// # Errors
+/// The first fault in the order of the files; a column that is missing.
+pub fn patients_of_parts(
+    files: &mut dyn Iterator<Item = io::Result<File>>,
     columns: &PatientColumns,
     job: &Job<'_>,
 ) -> Result<Persons, TableError> {
-    let mut table = R::open(input, job)?;
+    let mut persons = Persons::default();
+    for file in files {
+        persons.absorb(read_patients(Codec::Parquet.input(file?), columns, job)?)?;
+    }
+    Ok(persons.complete())
+}
+
+pub(crate) fn read_patients(
+    input: TableInput<'_>,
+    columns: &PatientColumns,
+    job: &Job<'_>,
+) -> Result<Persons, TableError> {
+    let mut table = TableReader::open(input, job)?;
     let released = ReleasedColumns::new(columns, table.names())?;
     let mut persons = Persons::default();
-    table.read(job, |rows, _| released.block(rows), |part, _| persons.absorb(part))?;
+    let wanted = [&released.quasi_identifiers[..], &[released.subject]].concat();
+    table.read(&wanted, job, |rows| Ok(released.block(rows)), |part, _| persons.absorb(part))?;
     Ok(persons.complete())
 }
 

@@ -11,13 +11,13 @@ use medveil_risk::{CodedColumn, ColumnMarks, Layout, Linker, RecordBlock, Record
 use medveil_schema::meaning::GroupLinks;
 
 use crate::bind::Binding;
-use crate::block::ColumnBlock;
+use crate::block::{ColumnBlock, ReadExtent};
 use crate::execute::{BlockSelection, transform};
 use crate::fingerprints::{NO_ID, id_in_column, people, people_in};
-use crate::generalise::ChosenRecoding;
+use crate::generalise::{ChosenRecoding, Generalisation};
+use crate::input::TableInput;
 use crate::knowledge;
 use crate::pass::BoundTable;
-use crate::reader::{ReadExtent, TableReader};
 use crate::shared_facts::Terms;
 use crate::transformed::TransformedBlock;
 
@@ -165,13 +165,25 @@ fn memberships(
 }
 
 /// Feeds the measure as the release of a table would, and writes nothing.
-pub(crate) fn rehearse<R: TableReader>(
-    input: R::Input,
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn rehearse(
+    input: TableInput<'_>,
+    terms: &Terms<'_>,
+    generalisation: Option<&Generalisation>,
+    job: &Job<'_>,
+) -> Result<(), TableError> {
+    rehearse_chosen(input, terms, generalisation.map(|found| &found.chosen), job)
+}
+
+pub(crate) fn rehearse_chosen(
+    input: TableInput<'_>,
     terms: &Terms<'_>,
     chosen: Option<&ChosenRecoding>,
     job: &Job<'_>,
 ) -> Result<(), TableError> {
-    let mut table = BoundTable::<R>::open(input, terms, job)?;
+    let mut table = BoundTable::open(input, terms, job)?;
     let Some(linking) = RiskFeed::new(terms, &table.binding, chosen) else { return Ok(()) };
     let labels = chosen.and_then(ChosenRecoding::labels);
     let rehearse_block = |binding: &Binding, rows: &ColumnBlock| {

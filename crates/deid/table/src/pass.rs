@@ -8,27 +8,32 @@ use medveil_deid_core::pipeline;
 use medveil_schema::Cells;
 
 use crate::bind::Binding;
-use crate::block::{ColumnBlock, StoredTable};
-use crate::reader::{self, ReadExtent, TableReader};
+use crate::block::{ColumnBlock, ReadExtent, StoredTable};
+use crate::input::TableInput;
+use crate::reader::TableReader;
 use crate::shared_facts::Terms;
+use crate::{column_kinds, inspect};
 
 /// An open table, with the plan's decision for each column.
-pub(crate) struct BoundTable<'a, R> {
+pub(crate) struct BoundTable<'a> {
     pub(crate) binding: Binding,
-    pub(crate) reader: R,
+    pub(crate) reader: TableReader,
     terms: &'a Terms<'a>,
-    job: Job<'a>,
+    /// With the plan's statements about the file.
+    pub(crate) job: Job<'a>,
 }
 
-impl<'a, R: TableReader> BoundTable<'a, R> {
+impl<'a> BoundTable<'a> {
     pub(crate) fn open(
-        input: R::Input,
+        input: TableInput<'_>,
         terms: &'a Terms<'a>,
         job: &Job<'a>,
     ) -> Result<Self, TableError> {
         let job = Job { hints: job.hints.with(terms.plan), ..*job };
-        let mut reader = R::open(input, &job)?;
-        Ok(BoundTable { binding: reader.bind(terms, &job)?, reader, terms, job })
+        let mut reader = TableReader::open(input, &job)?;
+        reader.count_from(terms.beside.first);
+        let binding = reader.with_head(&job, |head| column_kinds::bind(head, terms, &job))?;
+        Ok(BoundTable { binding, reader, terms, job })
     }
 
     /// Runs `work` on each block, on all threads, and passes its results to `each` in order.
@@ -59,7 +64,7 @@ impl<'a, R: TableReader> BoundTable<'a, R> {
 /// Runs the pass that writes a table. It reads the file only if no earlier pass has stored it.
 /// Returns the counts of the rows that are no records.
 pub(crate) fn for_release<T: Send>(
-    reader: &mut impl TableReader,
+    reader: &mut TableReader,
     terms: &Terms<'_>,
     job: &Job<'_>,
     work: &(dyn Fn(ColumnBlock) -> Result<T, TableError> + Sync),
@@ -74,16 +79,20 @@ pub(crate) fn for_release<T: Send>(
     Ok(reader.other_rows())
 }
 
-/// Passes every block to `each` in order, before any plan is bound.
-pub(crate) fn cells<R: TableReader>(
-    input: R::Input,
+/// Like [`cells`](crate::cells), but only the first call reads the file.
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn stored_cells(
+    input: TableInput<'_>,
     stored: &StoredTable,
     each: &mut (dyn FnMut(&dyn Cells) + Send),
     job: &Job<'_>,
 ) -> Result<(), TableError> {
-    let mut reader = R::open(input, job)?;
-    if !stored.serves(job) || !reader.is_all_readable() {
-        return reader::cells(reader, each, job);
+    let mut reader = TableReader::open(input, job)?;
+    let is_readable = (0..reader.names().len()).all(|at| reader.check_readable(at).is_ok());
+    if !stored.serves(job) || !is_readable {
+        return inspect::cells_of(reader, each, job);
     }
     let mut each = |block: ColumnBlock| {
         each(&block);
@@ -96,7 +105,7 @@ pub(crate) fn cells<R: TableReader>(
 }
 
 fn read_and_store<T: Send>(
-    reader: &mut impl TableReader,
+    reader: &mut TableReader,
     stored: &StoredTable,
     job: &Job<'_>,
     work: &(dyn Fn(ColumnBlock) -> Result<T, TableError> + Sync),

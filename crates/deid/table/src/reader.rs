@@ -1,158 +1,206 @@
-//! The part of a format on which the shared jobs are written: blocks of records as text.
-//!
-//! A job takes a [`TableReader`] as a type parameter. So it is compiled for each format, and
-//! reading a cell costs no dynamic call.
+//! Decodes a table of any format into blocks of records. Every job that reads a table starts here.
 
-use std::num::NonZeroUsize;
-use std::sync::{Mutex, PoisonError};
-
+use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::dialect::Around;
-use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::detect::TableScanner;
+use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::study::Prf;
-use medveil_schema::Cells;
-use medveil_treatment::names::find;
 
-use crate::bind::Binding;
-use crate::block::{ColumnBlock, TextRows};
-use crate::shared_facts::Terms;
+use crate::block::{ColumnBlock, ReadExtent, TextRows};
+use crate::csv::reader::CsvReader;
+use crate::head::TableHead;
+use crate::input::{Codec, TableInput};
+use crate::parquet::batch::BatchText;
+use crate::parquet::look::ParquetHead;
+use crate::parquet::reader::ParquetReader;
 
-/// An open table of one format.
-pub(super) trait TableReader: Sized {
-    /// The bytes of such a table.
-    type Input;
-    /// A block of its records.
-    type Block<'a>: TextRows;
+/// An open table.
+pub(crate) enum TableReader {
+    Csv(Box<CsvReader>),
+    Parquet(Box<ParquetReader>),
+}
 
-    /// Reads the beginning of the table.
-    fn open(input: Self::Input, job: &Job<'_>) -> Result<Self, TableError>;
+/// Consecutive records as text.
+pub(crate) struct TextBlock<'a> {
+    cells: TextCells<'a>,
+    /// The number of the first record, from 0.
+    pub(crate) first: u64,
+}
+
+enum TextCells<'a> {
+    Csv(&'a Block<'a>),
+    Parquet(&'a BatchText),
+}
+
+impl TableReader {
+    /// Opens a table for a job that needs all its records.
+    pub(crate) fn open(input: TableInput<'_>, job: &Job<'_>) -> Result<Self, TableError> {
+        TableReader::open_head(input.whole()?, job)
+    }
+
+    /// Opens a table for a job that needs only its first records.
+    pub(crate) fn open_head(input: TableInput<'_>, job: &Job<'_>) -> Result<Self, TableError> {
+        Ok(match input.codec {
+            Codec::Csv => TableReader::Csv(CsvReader::open(input.file, input.cache, job)?.into()),
+            Codec::Parquet => TableReader::Parquet(ParquetReader::open(input.file)?.into()),
+        })
+    }
 
     /// The names of the columns.
-    fn names(&self) -> &[String];
+    pub(crate) fn names(&self) -> &[String] {
+        match self {
+            TableReader::Csv(reader) => &reader.0.names,
+            TableReader::Parquet(reader) => &reader.names,
+        }
+    }
 
-    /// Describes how the table is written, if the format leaves a choice. Call it after
-    /// [`read`](TableReader::read).
-    fn describe(&self) -> String;
-
-    /// Detects the column that names the patients, from the first records.
-    fn subject(&self, job: &Job<'_>) -> Result<Option<usize>, TableError>;
-
-    /// The columns whose first records have numbers that a program has rounded.
-    fn rounded(&mut self) -> Result<Vec<usize>, TableError>;
-
-    /// Runs `work` on every block, on all threads. It also gets the number of the block's first
-    /// record, from 0. `each` gets the results in order, with the bytes of each block.
-    fn read<T: Send>(
+    /// Lets `examine` see the first records. It must come before they are read.
+    pub(crate) fn with_head<T>(
         &mut self,
         job: &Job<'_>,
-        work: impl Fn(&Self::Block<'_>, u64) -> T + Sync,
-        each: impl FnMut(T, u64) -> Result<(), TableError>,
-    ) -> Result<(), TableError>;
-
-    /// Whether [`read`](TableReader::read) shows the text of every column.
-    fn is_all_readable(&self) -> bool {
-        true
+        examine: impl FnOnce(&mut dyn TableHead) -> T,
+    ) -> T {
+        match self {
+            TableReader::Csv(reader) => examine(&mut reader.0),
+            TableReader::Parquet(reader) => examine(&mut ParquetHead::new(&reader.source, job)),
+        }
     }
 
-    /// The counts of the rows that are no records, once the whole table has been read.
-    fn other_rows(&self) -> Around {
-        Around::default()
+    /// Lets `examine` see the first block; `None` if the table has no records.
+    pub(crate) fn with_first_block<T>(
+        &self,
+        job: &Job<'_>,
+        examine: impl FnOnce(&TextBlock<'_>) -> T,
+    ) -> Result<Option<T>, TableError> {
+        let examine = |cells: TextCells<'_>| examine(&TextBlock { cells, first: 0 });
+        Ok(match self {
+            TableReader::Csv(reader) => {
+                reader.first_block()?.map(|block| examine(TextCells::Csv(&block)))
+            }
+            TableReader::Parquet(reader) => {
+                reader.first_batch(job)?.map(|batch| examine(TextCells::Parquet(&batch)))
+            }
+        })
     }
 
-    /// Decides what the plan does to each column.
-    fn bind(&mut self, terms: &Terms<'_>, job: &Job<'_>) -> Result<Binding, TableError>;
+    /// Runs `work` on every block, on all threads. `each` gets the results in order, with the bytes
+    /// of each block. If `columns` names any, the others may seem empty.
+    pub(crate) fn read<T: Send>(
+        &mut self,
+        columns: &[usize],
+        job: &Job<'_>,
+        work: impl Fn(&TextBlock<'_>) -> Result<T, TableError> + Sync,
+        mut each: impl FnMut(T, u64) -> Result<(), TableError>,
+    ) -> Result<(), TableError> {
+        let each = &mut |(result, bytes)| each(result, bytes);
+        match self {
+            TableReader::Csv(reader) => {
+                let work = |block: &Block<'_>, first: u64| {
+                    work(&TextBlock { cells: TextCells::Csv(block), first })
+                };
+                reader.read(job, &work, each)
+            }
+            TableReader::Parquet(reader) => {
+                let work = |batch: &BatchText, first: u64| {
+                    work(&TextBlock { cells: TextCells::Parquet(batch), first })
+                };
+                reader.read(columns, job, &work, each)
+            }
+        }
+    }
 
-    /// Like [`read`](TableReader::read), with the blocks encoded and their leaves under `leaf_key`.
-    fn encode<T: Send>(
+    /// Like [`read`](Self::read), with all columns encoded and the leaves under `leaf_key`.
+    pub(crate) fn encode<T: Send>(
         &mut self,
         extent: ReadExtent,
         leaf_key: &Prf,
         job: &Job<'_>,
         work: &(dyn Fn(ColumnBlock) -> Result<T, TableError> + Sync),
         each: &mut dyn FnMut(T) -> Result<(), TableError>,
-    ) -> Result<(), TableError>;
-}
-
-/// How much of a table a pass needs. Actions need the leaves, which seed their random choices.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum ReadExtent {
-    Cells,
-    CellsAndLeaves,
-    /// All that is needed to write the table, for the pass that does so.
-    Release,
-    /// The cells and leaves of the first block.
-    FirstBlock,
-}
-
-impl ReadExtent {
-    pub(super) fn has_leaves(self) -> bool {
-        self != ReadExtent::Cells
+    ) -> Result<(), TableError> {
+        match self {
+            TableReader::Csv(reader) => reader.encode(extent, leaf_key, job, work, each),
+            TableReader::Parquet(reader) => reader.encode(extent, leaf_key, job, work, each),
+        }
     }
 
-    /// Ends a source of blocks where this extent ends.
-    pub(super) fn limit<B>(
-        self,
-        mut next: impl FnMut() -> Result<Option<B>, TableError>,
-    ) -> impl FnMut() -> Result<Option<B>, TableError> {
-        let mut has_ended = false;
-        move || match std::mem::replace(&mut has_ended, self == ReadExtent::FirstBlock) {
-            true => Ok(None),
-            false => next(),
+    /// Numbers the encoded records from `first`. Only Parquet can be a partition of a table.
+    pub(crate) fn count_from(&mut self, first: u64) {
+        if let TableReader::Parquet(reader) = self {
+            reader.first = first;
+        }
+    }
+
+    /// Fails for a column whose type has no text.
+    pub(crate) fn check_readable(&self, column: usize) -> Result<(), TableError> {
+        match self {
+            TableReader::Csv(_) => Ok(()),
+            TableReader::Parquet(reader) => reader.check_readable(column),
+        }
+    }
+
+    /// Whether a record without any value is no record. Spreadsheets write such lines for rows
+    /// that were cleared, whereas a typed format has only the records that its writer meant.
+    pub(crate) fn drops_empty(&self) -> bool {
+        matches!(self, TableReader::Csv(_))
+    }
+
+    /// The counts of the rows that are no records, once the whole table has been read.
+    pub(crate) fn other_rows(&self) -> Around {
+        match self {
+            TableReader::Csv(reader) => reader.0.other_rows(),
+            TableReader::Parquet(_) => Around::default(),
+        }
+    }
+
+    /// How the table is written, if the format leaves a choice. It follows the reading.
+    pub(crate) fn describe(&self) -> String {
+        match self {
+            TableReader::Csv(reader) => reader.0.describe(),
+            TableReader::Parquet(_) => String::new(),
         }
     }
 }
 
-/// Refuses a table if a program has rounded the numbers of its patients. Several patients would
-/// seem to be one. Only the first records are checked.
-pub(super) fn refuse_rounded<R: TableReader>(
-    input: R::Input,
-    subject: &str,
-    job: &Job<'_>,
-) -> Result<(), TableError> {
-    let mut table = R::open(input, job)?;
-    let column = find(table.names(), subject)?;
-    match table.rounded()?.contains(&column) {
-        true => Err(TableError::at_column(column + 1, &table.names()[column], Trouble::Rounded)),
-        false => Ok(()),
+impl TextBlock<'_> {
+    /// The row that a person sees in the file, for a record of this block.
+    pub(crate) fn row_in_file(&self, record: usize) -> u64 {
+        match self.cells {
+            TextCells::Csv(block) => block.row(block.first_record + 1 + record as u64),
+            TextCells::Parquet(_) => self.first + 1 + record as u64,
+        }
+    }
+
+    /// Passes all cells to a detector.
+    pub(crate) fn scan(&self, scanner: &mut TableScanner) {
+        match self.cells {
+            TextCells::Csv(block) => crate::csv::look::scan_block(block, scanner),
+            TextCells::Parquet(batch) => batch.scan(scanner),
+        }
     }
 }
 
-/// Passes every block to `each`, in order.
-pub(super) fn cells(
-    mut table: impl TableReader,
-    each: &mut (dyn FnMut(&dyn Cells) + Send),
-    job: &Job<'_>,
-) -> Result<(), TableError> {
-    // A single worker keeps the order.
-    let job = &Job { threads: NonZeroUsize::MIN, ..*job };
-    let each = Mutex::new(each);
-    let columns = table.names().len();
-    table.read(
-        job,
-        |rows, _| each.lock().unwrap_or_else(PoisonError::into_inner)(&CellGrid { rows, columns }),
-        |(), _| Ok(()),
-    )
-}
-
-struct CellGrid<'a, R> {
-    rows: &'a R,
-    columns: usize,
-}
-
-impl<R: TextRows> Cells for CellGrid<'_, R> {
+impl TextRows for TextBlock<'_> {
     fn rows(&self) -> usize {
-        self.rows.rows()
+        match self.cells {
+            TextCells::Csv(block) => block.records(),
+            TextCells::Parquet(batch) => batch.rows(),
+        }
     }
 
-    fn columns(&self) -> usize {
-        self.columns
-    }
-
+    #[inline(always)]
     fn text(&self, row: usize, column: usize) -> &str {
-        self.rows.text(row, column)
+        match self.cells {
+            TextCells::Csv(block) => block.text(row, column),
+            TextCells::Parquet(batch) => batch.text(row, column),
+        }
     }
 
-    fn texts(&self, column: usize) -> Vec<&str> {
-        self.rows.column(column).collect()
+    fn repeated(&self, column: usize) -> Vec<bool> {
+        match self.cells {
+            TextCells::Csv(block) => block.repeated(column),
+            TextCells::Parquet(batch) => batch.repeated(column),
+        }
     }
 }

@@ -15,6 +15,7 @@ use medveil_schema::Cells;
 use smol_str::SmolStr;
 
 use crate::block::TextRows;
+use crate::input::TableInput;
 use crate::reader::TableReader;
 
 /// The number of values in a column's sample.
@@ -141,19 +142,24 @@ impl Default for Candidates {
 }
 
 /// Samples some columns of records that follow `before` others in their table.
-pub(crate) fn sample<R: TableReader>(
-    input: R::Input,
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn sample(
+    input: TableInput<'_>,
     columns: &[usize],
     before: u64,
     job: &Job<'_>,
 ) -> Result<ColumnSamples, TableError> {
     let bounds: Vec<_> = columns.iter().map(|at| (*at, AtomicU64::new(u64::MAX))).collect();
     let mut all = ColumnSamples::default();
-    R::open(input, job)?.read(
+    TableReader::open(input, job)?.read(
+        columns,
         job,
-        |rows, first| {
+        |rows| {
             let bounds = bounds.iter().map(|(at, bound)| (*at, bound.load(Ordering::Relaxed)));
-            sample_block((before + first, rows.rows()), |row, at| rows.text(row, at), bounds)
+            let records = (before + rows.first, rows.rows());
+            Ok(sample_block(records, |row, at| rows.text(row, at), bounds))
         },
         |part, _| {
             all.merge(part);

@@ -4,13 +4,19 @@ use std::collections::HashSet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::action::Output;
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_schema::meaning::RowUnit;
 use medveil_treatment::Fate;
 
 use crate::bind::Binding;
 use crate::block::TextRows;
+use crate::column_kinds;
 use crate::fingerprints::{NO_ID, id_in_column};
+use crate::input::TableInput;
+use crate::reader::TableReader;
+use crate::shared_facts::Terms;
 
 /// The kind of thing that a record of a table describes.
 #[derive(
@@ -49,6 +55,22 @@ pub struct TableSummary {
     pub changed: Vec<String>,
     /// The columns with numbers about visits that leave unchanged.
     pub kept: Vec<String>,
+}
+
+/// Describes a table by its first records, for the other tables of a run.
+///
+/// # Errors
+/// The plan does not fit the table, or its beginning has a fault.
+pub fn look(
+    input: TableInput<'_>,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+) -> Result<TableSummary, TableError> {
+    let job = &Job { hints: job.hints.with(terms.plan), ..*job };
+    let mut reader = TableReader::open_head(input, job)?;
+    let binding = reader.with_head(job, |head| column_kinds::bind(head, terms, job))?;
+    let summary = reader.with_first_block(job, |rows| TableSummary::new(&binding, rows))?;
+    Ok(summary.unwrap_or_default())
 }
 
 impl TableSummary {

@@ -18,19 +18,14 @@ use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::cell::{identity, meaning};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::hierarchy::Hierarchy;
-use medveil_deid_core::job::Job;
 use medveil_deid_core::search::{Index, People};
 use medveil_treatment::names::find;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, TextRows};
-use crate::execute::{BlockSelection, transform};
-use crate::pass::BoundTable;
-use crate::reader::{ReadExtent, TableReader};
-use crate::shared_facts::Terms;
 use crate::transformed::TransformedBlock;
 
-/// The columns of a table that [`TableFormat::survey`](crate::TableFormat::survey) reads.
+/// The columns of a table that a [survey](crate::survey) reads.
 #[derive(Clone, Copy)]
 pub struct Sought<'a> {
     /// The columns that an attacker may know, with those hierarchies that are known already.
@@ -508,40 +503,6 @@ impl Survey {
         let patients = self.patients.as_ref()?;
         Some(People::new(entries, patients, |tuple| entry_of[tuple as usize]))
     }
-}
-
-/// Counts what the rules release in the columns of a search. `drops_empty` says whether records
-/// without any value are dropped.
-pub(super) fn survey_release<R: TableReader>(
-    table: &mut BoundTable<'_, R>,
-    terms: &Terms<'_>,
-    focus: &SearchColumns,
-    drops_empty: bool,
-    job: &Job<'_>,
-) -> Result<Survey, TableError> {
-    let mut survey = Survey::new(focus, &table.binding);
-    table.scan(
-        ReadExtent::CellsAndLeaves,
-        terms.stored(),
-        |binding, rows| {
-            let records = terms.keys.noise.lazy_records(rows.origin.first, &rows.leaves);
-            let mut done =
-                transform(binding, terms.plan.head.invalid, rows, &records, BlockSelection::ALL)?;
-            if drops_empty {
-                done.drop_empty();
-            }
-            if let Some(shared) = terms.beside.alike {
-                shared.apply(terms, binding, rows, rows.origin.first, &mut done);
-            }
-            let first_row = rows.origin.row_in_file(rows.origin.first + 1);
-            Ok((SurveyPart::new(focus, binding, rows, &done, first_row), rows.origin.bytes))
-        },
-        |(part, bytes)| {
-            (job.progress)(bytes);
-            survey.absorb(part)
-        },
-    )?;
-    Ok(survey.finish())
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_errors::Message;
-use medveil_table::{TableFormat, Written};
+use medveil_table::{Codec, Written};
 
 use super::layout::RecordAccess;
 use super::recognise::UnknownFile;
@@ -130,8 +130,8 @@ pub(super) trait FileFormat: Sync {
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError>;
 
-    /// The operations on tables. A format has either these, or [`begin`](FileFormat::begin).
-    fn table(&self) -> Option<&'static dyn TableFormat> {
+    /// How its tables are read. A format has either this, or [`begin`](FileFormat::begin).
+    fn table(&self) -> Option<Codec> {
         None
     }
 
@@ -192,8 +192,8 @@ impl Format {
         self.facts().extent == Extent::Folder
     }
 
-    /// The operations on tables; `None` for other formats.
-    pub fn table(self) -> Option<&'static dyn TableFormat> {
+    /// How its tables are read; `None` for other formats.
+    pub fn table(self) -> Option<Codec> {
         self.contract().table()
     }
 

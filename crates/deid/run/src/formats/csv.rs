@@ -13,7 +13,7 @@ use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_scratch::{Content, Storage};
-use medveil_table::{Csv, TableFormat, Written, clean_csv};
+use medveil_table::{Codec, Written, clean_csv};
 
 use super::FormatError;
 use super::contract::{Facts, FileFormat};
@@ -51,7 +51,7 @@ impl FileFormat for CsvFiles {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
-        Ok(Csv.scan(source.input()?, options, job)?)
+        Ok(medveil_table::scan(source.open_table(Codec::Csv)?, options, job)?)
     }
 
     fn hash(
@@ -62,11 +62,11 @@ impl FileFormat for CsvFiles {
         suite: Suite,
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError> {
-        Ok(Csv.hash(source.input()?, written, leaves, suite, job)?)
+        Ok(medveil_table::hash(source.open_table(Codec::Csv)?, written, leaves, suite, job)?)
     }
 
-    fn table(&self) -> Option<&'static dyn TableFormat> {
-        Some(&Csv)
+    fn table(&self) -> Option<Codec> {
+        Some(Codec::Csv)
     }
 
     fn access(&'static self) -> Option<&'static dyn RecordAccess> {

@@ -12,7 +12,7 @@ use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_scratch::{NewFile, Storage, stored_path};
 use medveil_table::parquet_record::{cells, columns};
-use medveil_table::{Parquet, ParquetRecords, TableFormat, Written, write_records};
+use medveil_table::{Codec, ParquetRecords, Written, write_records};
 use sha2::{Digest, Sha256};
 
 use super::FormatError;
@@ -47,7 +47,7 @@ impl FileFormat for ParquetFiles {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
-        Ok(Parquet.scan(source.input()?, options, job)?)
+        Ok(medveil_table::scan(source.open_table(Codec::Parquet)?, options, job)?)
     }
 
     fn hash(
@@ -58,11 +58,11 @@ impl FileFormat for ParquetFiles {
         suite: Suite,
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError> {
-        Ok(Parquet.hash(source.input()?, written, leaves, suite, job)?)
+        Ok(medveil_table::hash(source.open_table(Codec::Parquet)?, written, leaves, suite, job)?)
     }
 
-    fn table(&self) -> Option<&'static dyn TableFormat> {
-        Some(&Parquet)
+    fn table(&self) -> Option<Codec> {
+        Some(Codec::Parquet)
     }
 
     fn access(&'static self) -> Option<&'static dyn RecordAccess> {

@@ -7,7 +7,7 @@ use medveil_deid_core::job::Job;
 use medveil_schema::{Inclusion, StatedLayout};
 use medveil_scratch::Content;
 use medveil_sheets::{Area, Sheet, SpooledTable, Workbook};
-use medveil_table::{Csv, TableFormat};
+use medveil_table::Codec;
 
 use super::Format;
 use crate::intake::{comments, head};
@@ -207,10 +207,10 @@ fn add_skipped(
 pub(crate) fn keep_types(source: &mut Source, job: &Job<'_>) {
     if !source.typed_columns.is_empty()
         && let Ok(text) = source.input()
-        && let Ok(columns) = Csv.kinds(text, &|_| true, &source.job(job))
+        && let Ok(names) = medveil_table::names(Codec::Csv.input(text), &source.job(job))
     {
-        let typed = source.typed_columns.iter().filter_map(|at| columns.get(*at));
-        source.typed_names = typed.map(|column| column.name.clone()).collect();
+        let typed = source.typed_columns.iter().filter_map(|at| names.get(*at));
+        source.typed_names = typed.cloned().collect();
     }
 }
 

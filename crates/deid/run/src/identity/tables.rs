@@ -56,7 +56,7 @@ pub(super) fn link(
             (link.map(|link| link.name.clone()), columns.collect())
         }
         None => {
-            let findings = source.table()?.kinds(open(source)?, &|_| true, job);
+            let findings = medveil_table::kinds(open(source)?, job);
             let findings = tolerate(source, findings)?.unwrap_or_default();
             let subject = request.plan.head.subject.as_deref().or(subject_of(&findings));
             let subject = subject.map(str::to_owned);

@@ -9,7 +9,7 @@ use medveil_deid_core::input::ReadReport;
 use medveil_deid_core::known_list::{KnownList, KnownListError};
 use medveil_errors::{message, phrase};
 use medveil_schema::Cells;
-use medveil_table::{Hints, Job, Parquet, TableFormat};
+use medveil_table::{Codec, Hints, Job};
 
 use super::entry::InputFile;
 use super::{Scope, archive, declared, parts, side_files};
@@ -83,8 +83,8 @@ fn parquet_as_csv(source: &Source, report: &mut ReadReport) -> Result<String, Kn
         cancelled: &is_too_large,
         progress: &|_| (),
     };
-    let columns = Parquet.kinds(source.input()?, &|_| true, &job)?;
-    let mut text = csv_line(columns.iter().map(|column| column.name.as_str()));
+    let columns = medveil_table::names(source.open_table(Codec::Parquet)?, &job)?;
+    let mut text = csv_line(columns.iter().map(String::as_str));
     let mut empty: Vec<usize> = (0..columns.len()).collect();
     let mut copy = |block: &dyn Cells| {
         for row in 0..block.rows() {
@@ -96,7 +96,7 @@ fn parquet_as_csv(source: &Source, report: &mut ReadReport) -> Result<String, Kn
             empty.retain(|at| block.text(row, *at).is_empty());
         }
     };
-    let read = Parquet.cells(source.input()?, &mut copy, &job);
+    let read = medveil_table::cells(source.open_table(Codec::Parquet)?, &mut copy, &job);
     if is_too_large.load(Ordering::Relaxed) {
         return Err(KnownListError::Large);
     }

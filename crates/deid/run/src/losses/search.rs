@@ -24,7 +24,7 @@ use crate::formats::{Format, messages, texts};
 use crate::layouts::{Layouts, reading};
 use crate::request::Request;
 use crate::scan::{Scanned, scan_checked};
-use crate::source::open;
+
 use crate::source::{Source, SourceError, Sources, content};
 use crate::source_dictionary::series;
 use crate::temporary::PrivateFolder;
@@ -267,8 +267,8 @@ fn probe(
                 .map_err(|error| DatasetError::Hl7 { file: file.clone(), error })
         }
         // Reading all records shows whether they are whole. Their kinds do not matter here.
-        _ if let Some(table) = source.format.table() => table
-            .cells(open(source)?, &mut |_| (), &source.job(job))
+        _ if source.format.table().is_some() => source
+            .cells(&mut |_| (), &source.job(job))?
             .map(|()| None)
             .map_err(|error| DatasetError::Table { file: file.clone(), error }),
         _ => scan_checked(source, Options::default(), job)

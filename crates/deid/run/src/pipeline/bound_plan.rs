@@ -1,6 +1,5 @@
 //! Stage 4: binds the plan to each format, and collects the facts that tables need of each other.
 
-use std::fs::File;
 use std::num::NonZeroUsize;
 
 use medveil_deid_core::error::TableError;
@@ -9,7 +8,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::pipeline as parallel;
 use medveil_errors::phrase;
 use medveil_table::{
-    Grain, SharedFacts, TableContext, TableFormat, TableSummary, Terms, WantedFacts,
+    Grain, SharedFacts, TableContext, TableInput, TableSummary, Terms, WantedFacts,
 };
 
 use super::schema::Schema;
@@ -56,9 +55,7 @@ impl BoundTables {
         let contributions = request.plan.privacy.as_ref().and_then(|privacy| privacy.contributions);
         let job = &Job { progress: &|_| (), ..*schema.job };
         let look = |source: &Source| {
-            read(request, source, TableContext::default(), job, |table, file, terms, job| {
-                table.look(file, terms, job)
-            })
+            read(request, source, TableContext::default(), job, medveil_table::look)
         };
         // A cluster takes one request at a time.
         let threads = if cluster::of(sources).is_some() { NonZeroUsize::MIN } else { job.threads };
@@ -84,8 +81,9 @@ impl BoundTables {
             };
             if wanted != WantedFacts::default() {
                 let beside = TableContext { file: &source.name, ..TableContext::default() };
-                read(request, source, beside, job, |table, file, terms, job| {
-                    table.gather(file, terms, wanted, &mut shared, job)
+                read(request, source, beside, job, |input, terms, job| match source.spread() {
+                    Some(spread) => spread.gather(input, terms, wanted, &mut shared, job),
+                    None => medveil_table::gather(input, terms, wanted, &mut shared, job),
                 })?;
             }
         }
@@ -102,8 +100,9 @@ impl BoundTables {
                 .collect();
             if !look.kept.is_empty() && !changed.is_empty() {
                 let beside = TableContext { file: &source.name, ..TableContext::default() };
-                read(request, source, beside, job, |table, file, terms, job| {
-                    table.compare(file, terms, &changed, &mut shared, job)
+                read(request, source, beside, job, |input, terms, job| match source.spread() {
+                    Some(spread) => spread.compare(input, terms, &changed, &mut shared, job),
+                    None => medveil_table::compare(input, terms, &changed, &mut shared, job),
                 })?;
             }
         }
@@ -157,16 +156,16 @@ fn refuse_repeated(shared: &SharedFacts) -> Result<(), DatasetError> {
     })
 }
 
-/// Runs one operation of a table's format under the plan.
+/// Runs one pass over a table under the plan.
 pub(super) fn read<T>(
     request: &Request<'_>,
     source: &Source,
     beside: TableContext<'_>,
     job: &Job<'_>,
-    operation: impl FnOnce(&dyn TableFormat, File, &Terms<'_>, &Job<'_>) -> Result<T, TableError>,
+    operation: impl FnOnce(TableInput<'_>, &Terms<'_>, &Job<'_>) -> Result<T, TableError>,
 ) -> Result<T, DatasetError> {
     let file = FileTerms::new(request, source, job);
-    operation(source.table()?, open(source)?, &file.terms(request, beside), &file.job(job))
+    operation(open(source)?, &file.terms(request, beside), &file.job(job))
         .map_err(|error| DatasetError::Table { file: source.path.display().to_string(), error })
 }
 

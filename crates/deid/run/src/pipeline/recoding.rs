@@ -287,9 +287,17 @@ impl<'a> Recoding<'a> {
         ));
         for at in tables.order().into_iter().filter(|at| sources[*at].format.table().is_some()) {
             let source = &sources[at];
-            read(request, source, tables.beside(at, source), job, |table, file, terms, job| {
-                table.rehearse(file, terms, local.get(&source.name), job)
-            })?;
+            let labels = local.get(&source.name);
+            read(
+                request,
+                source,
+                tables.beside(at, source),
+                job,
+                |input, terms, job| match source.spread() {
+                    Some(spread) => spread.rehearse(input, terms, labels, job),
+                    None => medveil_table::rehearse(input, terms, labels, job),
+                },
+            )?;
             tables.shared.end_table(&source.name);
         }
         let mut linker = tables.shared.replace_linker(None).expect("the rehearsal began with one");
@@ -356,10 +364,12 @@ impl<'a> Recoding<'a> {
         let mut all = Vec::new();
         for at in tables.order().into_iter().filter(|at| sources[*at].format.table().is_some()) {
             let (source, beside) = (&sources[at], tables.beside(at, &sources[at]));
-            let mut observed =
-                read(request, source, beside, schema.job, |table, file, terms, job| {
-                    table.observe(file, terms, job)
-                })?;
+            let mut observed = read(request, source, beside, schema.job, |input, terms, job| {
+                match source.spread() {
+                    Some(spread) => spread.observe(input, terms, job),
+                    None => medveil_table::observe(input, terms, job),
+                }
+            })?;
             tables.shared.leave_out(observed.take_left_out());
             all.push(observed);
         }

@@ -44,14 +44,14 @@ pub(super) fn find(
         let job = &Job { progress: &|_| (), ..file.job(job) };
         let beside = TableContext { file: &source.name, ..TableContext::default() };
         let terms = &file.terms(request, beside);
-        let format = source.table()?;
 
         // The sheet must open even if the plan fails on a value, so that it can be corrected.
         let is_tested =
-            format.test_kept_columns(open(source)?, terms, source.stored.as_deref(), job);
+            medveil_table::test_kept_columns(open(source)?, terms, source.stored.as_deref(), job);
         if !is_tested.unwrap_or(false) {
-            let (input, sink) = (open(source)?, &mut std::io::sink());
-            let _ = format.deidentify(input, source.size, sink, terms, Protection::default(), job);
+            let protection = Protection::default();
+            let _ =
+                medveil_table::release(open(source)?, source.size, None, terms, protection, job);
         }
         let mut disputes = noticed(extract, table);
         if !disputes.is_empty() {

@@ -17,7 +17,7 @@ use medveil_schema::meaning::DerivedItems;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Cells, Schema, Table};
 use medveil_scratch::Spooled;
-use medveil_table::{Csv, Dialect, Hints, Protection, TableContext, TableFormat, Terms};
+use medveil_table::{Codec, Dialect, Hints, Protection, TableContext, Terms};
 
 use super::Example;
 use super::disputes::{self, Dispute, TableDisputes};
@@ -128,8 +128,8 @@ impl ExamplePreview {
         let beside = TableContext { file: &table.file, ..TableContext::default() };
         let terms = Terms { plan: &self.plan, study: &self.study, keys: &keys, beside };
         let size = text.len() as u64;
-        let done =
-            Csv.deidentify(input.handle()?, size, &mut output, &terms, Protection::default(), job)?;
+        let (input, protection) = (Codec::Csv.input(input.handle()?), Protection::default());
+        let done = medveil_table::release(input, size, Some(&mut output), &terms, protection, job)?;
         let output = Spooled::in_memory(&output);
         let columns: Vec<usize> =
             (0..done.columns.len()).filter(|at| done.columns[*at].0.released()).collect();
@@ -143,7 +143,7 @@ impl ExamplePreview {
                 }
             }
         };
-        Csv.cells(output.handle()?, &mut copy, job)?;
+        medveil_table::cells(Codec::Csv.input(output.handle()?), &mut copy, job)?;
         Ok(released)
     }
 }

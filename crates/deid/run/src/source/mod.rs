@@ -14,12 +14,14 @@ use medveil_deid_core::job::Job;
 use medveil_dicom::Image;
 use medveil_documents::Container;
 use medveil_platform::paths;
+use medveil_schema::Cells;
 use medveil_schema::StatedLayout;
 use medveil_schema::locator::Located;
 use medveil_schema::variables::Shape;
 use medveil_scratch::Content;
 use medveil_table::{
-    CachedCsv, ParquetDescription, ParquetPart, ParquetTable, StoredTable, TableFormat,
+    CachedCsv, Codec, ParquetDescription, ParquetPart, ParquetTable, StoredTable, TableError,
+    TableInput,
 };
 use medveil_words::Words;
 
@@ -131,10 +133,10 @@ pub(super) fn content(source: &Source) -> Result<Content, DatasetError> {
         .map_err(|error| DatasetError::File { file: source.path.display().to_string(), error })
 }
 
-/// Opens a table for the operations of its [`TableFormat`].
-pub(super) fn open(source: &Source) -> Result<File, DatasetError> {
+/// Opens a table for one operation.
+pub(super) fn open(source: &Source) -> Result<TableInput<'_>, DatasetError> {
     source
-        .input()
+        .open_table(source.codec()?)
         .map_err(|error| DatasetError::File { file: source.path.display().to_string(), error })
 }
 
@@ -228,7 +230,7 @@ impl Source {
         }
     }
 
-    /// The input for the operations of its [`TableFormat`]. It may be a mere handle.
+    /// Its file, which may be a mere handle.
     pub(super) fn input(&self) -> std::io::Result<File> {
         self.parquet.as_ref().map_or_else(|| self.content()?.into_handle(), ParquetTable::open)
     }
@@ -238,17 +240,29 @@ impl Source {
         ParquetPart::new(move || source.content()?.into_handle())
     }
 
-    /// The source as a single table.
-    pub(super) fn table(&self) -> Result<&dyn TableFormat, SourceError> {
-        if let Some(spread) = self.spread() {
-            return Ok(spread);
-        }
-        if let Some(cached) = &self.cached {
-            return Ok(&**cached);
-        }
+    /// The format of a source that must be a table.
+    pub(super) fn codec(&self) -> Result<Codec, SourceError> {
         let format = self.format.facts().as_table;
         let path = || self.path.display().to_string();
         self.format.table().ok_or_else(|| SourceError::Later { path: path(), format })
+    }
+
+    /// The source as a table in this format, for one operation.
+    pub(super) fn open_table(&self, codec: Codec) -> std::io::Result<TableInput<'_>> {
+        let input = codec.input(self.input()?).cached_in(self.cached.as_deref());
+        Ok(if self.spread().is_some() { input.head_of_cluster() } else { input })
+    }
+
+    /// Passes every block of a table's records to `each`, in order, wherever they are.
+    pub(super) fn cells(
+        &self,
+        each: &mut (dyn FnMut(&dyn Cells) + Send),
+        job: &Job<'_>,
+    ) -> Result<Result<(), TableError>, DatasetError> {
+        Ok(match self.spread() {
+            Some(spread) => spread.cells(each, job),
+            None => medveil_table::cells(open(self)?, each, job),
+        })
     }
 
     /// The same job with the known hints for this source. The format of text that was extracted

@@ -9,7 +9,7 @@ use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_errors::{Coded, Message, message, phrase};
 use medveil_platform::paths;
-use medveil_table::{IN_PARTS, TableFormat, Written, hash_parts};
+use medveil_table::{Codec, IN_PARTS, Written, hash_parts};
 
 use super::Verification;
 use crate::cluster;
@@ -145,7 +145,7 @@ pub(super) fn side_of(
     job: &Job<'_>,
 ) -> Result<Result<Side, Message>, DatasetError> {
     let side = source.format.hash(source, written, leaves, suite, job);
-    let name = source.format.table().map_or("", TableFormat::name);
+    let name = source.format.table().map_or("", Codec::name);
     let other = || {
         phrase!("it is {name}, but the receipt has another format", "文件格式为 {name}，与回执不符")
     };

@@ -19,14 +19,14 @@ use crate::terms::FileTerms;
 pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
     let FileCheck { request, source, .. } = *file;
     let own = FileTerms::new(request, source, file.job);
-    let (table, job) = (source.table()?, &own.job(file.job));
+    let job = &own.job(file.job);
     let beside =
         TableContext { file: &source.name, in_parts: source.in_parts, ..TableContext::default() };
     let terms = &own.terms(request, beside);
     let in_source = |error| DatasetError::Table { file: source.path.display().to_string(), error };
 
     let TreatedTable { treatment, order, types } =
-        match table.treat(open(source)?, source.size, terms, job) {
+        match medveil_table::treat(open(source)?, source.size, terms, job) {
             // A table of which the plan releases no column stays in the hospital.
             Err(TableError { trouble: Trouble::NothingReleased, .. }) if !file.path.exists() => {
                 return Ok(());
@@ -34,8 +34,10 @@ pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
             treated => treated.map_err(in_source)?,
         };
     let Some(released) = file.released() else { return Ok(()) };
-    let hints =
-        Hints { clean: true, ..table.release_hints(open(source)?, job).map_err(in_source)? };
+    let hints = Hints {
+        clean: true,
+        ..medveil_table::release_hints(open(source)?, job).map_err(in_source)?
+    };
 
     let is_workbook = matches!(source.packing, Packing::Sheet);
     let searched =
@@ -70,12 +72,11 @@ pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
             .add_source(columns, first, leaves)
             .map_err(|error| TableError::new(Trouble::Write(error)))
     };
-    table
-        .source_blocks(open(source)?, terms, source.stored.as_deref(), &add, job)
+    medveil_table::source_blocks(open(source)?, terms, source.stored.as_deref(), &add, job)
         .map_err(in_source)?;
 
     let job = &released.job(&Job { hints, ..*job });
-    let names = released.table()?.names(open(&released)?, job).unwrap_or_default();
+    let names = medveil_table::names(open(&released)?, job).unwrap_or_default();
     let mut comparison =
         check.compare_with(&names, file.former.map_or(u64::MAX, |former| former.output.records));
     compare(&mut comparison, &released, file, job)?;
@@ -89,7 +90,7 @@ fn compare(
     job: &Job<'_>,
 ) -> Result<(), DatasetError> {
     let mut sorted: io::Result<()> = Ok(());
-    let read = released.table()?.cells(
+    let read = medveil_table::cells(
         open(released)?,
         &mut |block| {
             if sorted.is_ok() {

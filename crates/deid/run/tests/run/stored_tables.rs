@@ -13,7 +13,7 @@ use medveil_deid_core::identity::Roster;
 use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_run::{DatasetError, Released, Request, deidentify};
-use medveil_table::{Job, Parquet, TableFormat};
+use medveil_table::{Codec, Job};
 use parquet::arrow::ArrowWriter;
 use parquet::file::reader::SerializedFileReader;
 
@@ -111,7 +111,8 @@ fn a_parquet_cell_above_the_record_limit_is_refused_with_its_row() {
     let (input, stop) = (folder.path().join("notes.parquet"), AtomicBool::new(false));
     let notes: ArrayRef = Arc::new(StringArray::from(vec!["well", &"cough ".repeat(400_000)]));
     write_parquet(&input, &RecordBatch::try_from_iter([("note", notes)]).unwrap());
-    let kinds = Parquet.kinds(File::open(input).unwrap(), &|_| true, &runs::job(&stop));
+    let kinds =
+        medveil_table::kinds(Codec::Parquet.input(File::open(input).unwrap()), &runs::job(&stop));
     let error = kinds.unwrap_err().to_string();
     assert!(error.starts_with("row 2: a record longer than"), "{error}");
 }

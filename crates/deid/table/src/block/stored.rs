@@ -14,8 +14,8 @@ use medveil_deid_core::study::Prf;
 
 use super::action_cache::ActionCache;
 use super::encoded::{BlockOrigin, ColumnBlock};
+use super::extent::ReadExtent;
 use super::forms::BlockForms;
-use crate::reader::ReadExtent;
 
 /// One table during one run. It is empty until a pass has read the whole file.
 pub struct StoredTable {

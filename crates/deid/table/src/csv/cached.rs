@@ -16,11 +16,10 @@ use medveil_deid_core::job::Job;
 use medveil_scratch::Content;
 use medveil_treatment::TableSpelling;
 
-use super::format::{Csv, CsvInput};
 use super::heading::TableHeading;
 use super::open::HEAD;
 
-/// Like [`Csv`], for one file that is read several times. It holds patient data.
+/// The beginning of one file that is read several times. It holds patient data.
 #[derive(Default)]
 pub struct CachedCsv(Mutex<Option<CachedHead>>);
 
@@ -54,7 +53,7 @@ pub(crate) trait CsvContent {
 }
 
 /// A file whose position follows the cached bytes.
-pub struct CachedInput {
+pub(crate) struct CachedInput {
     head: Arc<[u8]>,
     rest: Content,
     learnt: Option<Arc<ReadingCache>>,
@@ -63,10 +62,9 @@ pub struct CachedInput {
 impl CachedCsv {
     /// The most bytes of the file that it holds.
     pub const CAPACITY: u64 = HEAD as u64;
-}
 
-impl CsvInput for CachedCsv {
-    fn input(&self, file: File) -> io::Result<CachedInput> {
+    /// The content of the file, which is given from its start.
+    pub(super) fn input(&self, file: File) -> io::Result<CachedInput> {
         let modified = file.metadata()?.modified().ok();
         let mut file = Content::new(file)?;
         let stamp = (file.size()?, modified);
@@ -85,8 +83,8 @@ impl CsvInput for CachedCsv {
     }
 }
 
-impl CsvInput for Csv {
-    fn input(&self, file: File) -> io::Result<CachedInput> {
+impl CachedInput {
+    pub(super) fn uncached(file: File) -> io::Result<CachedInput> {
         Ok(CachedInput { head: Arc::default(), rest: Content::new(file)?, learnt: None })
     }
 }

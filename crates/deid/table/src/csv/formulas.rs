@@ -9,7 +9,7 @@ use crate::shared_facts::Terms;
 use crate::transformed::TransformedBlock;
 
 /// Reports the formulas of a block, and puts an apostrophe before each.
-pub(super) fn check(
+pub(crate) fn check(
     terms: &Terms<'_>,
     binding: &Binding,
     rows: &ColumnBlock,

@@ -1,75 +1,29 @@
-//! Reads a CSV file without releasing it: the kinds of its columns and its Merkle root.
+//! Examines a CSV file: the kinds of its columns and its Merkle root.
 
 use std::io::Read;
 
+use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::{Blocks, RawBlock};
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::detect::{ColumnFinding, TableScanner};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::{Job, Side};
-use medveil_deid_core::kind::Class;
 use medveil_deid_core::merkle::Builder;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, pipeline};
-use medveil_treatment::{SUBJECT_KINDS, find_subject};
+use medveil_treatment::{SUBJECT_KINDS, TableSpelling, find_subject};
 
-use super::cached::CsvContent;
 use super::open::{OpenCsv, open};
-use super::run::leaves_of;
-use crate::column_kinds::TableHead;
+use super::reader::leaves_of;
+use crate::head::TableHead;
 use crate::memo::memoised;
 
 /// The number of records from which kinds are detected before a run starts.
 const DETECTION_RECORDS: usize = 4096;
 
-/// Scans one CSV file. Returns the description of its dialect and the findings for its columns.
-pub(super) fn scan(
-    input: impl Read + Send,
-    options: detect::Options,
-    job: &Job<'_>,
-) -> Result<(String, Vec<ColumnFinding>), TableError> {
-    let mut opened = open(input, job)?;
-    let reading = opened.reading()?;
-    let dialect = opened.dialect;
-    let names = std::mem::take(&mut opened.names);
-    let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    let columns = names.len();
-    let mut scanner: Option<TableScanner> = None;
-    pipeline::run(
-        opened.width(job),
-        || opened.next_block(job),
-        |raw: RawBlock| {
-            let starts = raw.first_record == u64::from(dialect.header);
-            let size = raw.bytes.len() as u64;
-            let block = Block::parse(&raw, &dialect, Some(columns))?;
-            let mut part = match starts {
-                true => TableScanner::new(&names, options),
-                false => TableScanner::continuing(&names, options),
-            };
-            scan_block(&block, &mut part);
-            Ok((part, size))
-        },
-        |(part, size)| {
-            match &mut scanner {
-                Some(scanner) => scanner.merge(part),
-                None => scanner = Some(part),
-            }
-            (job.progress)(size);
-            Ok(())
-        },
-    )?;
-    let scanner = scanner.unwrap_or_else(|| TableScanner::new(&names, options));
-    let findings = scanner.finish();
-    let identifies = |column: &usize| {
-        findings[*column].kind.is_none_or(|kind| kind.class() == Class::DirectIdentifier)
-    };
-    opened.note_rounded(reading.rounded().filter(identifies).count());
-    Ok((opened.describe(), findings))
-}
-
 /// The Merkle root of a CSV file over header and records, with leaves under `key`.
-pub(super) fn hash(
+pub(crate) fn hash(
     key: &Prf,
     mut input: impl Read + Send,
     dialect: Dialect,
@@ -126,7 +80,7 @@ fn grow(
     Ok(Side::new(&tree, records, bytes))
 }
 
-fn scan_block(block: &Block<'_>, scanner: &mut TableScanner) {
+pub(crate) fn scan_block(block: &Block<'_>, scanner: &mut TableScanner) {
     // Column by column, because the cells of a column are alike. Only a few records at once, so
     // that they stay in the fastest cache.
     const RECORDS: usize = 64;
@@ -138,21 +92,8 @@ fn scan_block(block: &Block<'_>, scanner: &mut TableScanner) {
     }
 }
 
-/// Detects the kinds of the columns that `wanted` names, from the first records.
-///
-/// # Errors
-/// The first fault in the beginning of the table, with its place.
-pub(super) fn kinds(
-    input: impl CsvContent,
-    wanted: &dyn Fn(&str) -> bool,
-    job: &Job<'_>,
-) -> Result<Vec<ColumnFinding>, TableError> {
-    let findings = detect_columns(&open(input, job)?, wanted)?;
-    Ok(findings.into_iter().filter(|finding| wanted(&finding.name)).collect())
-}
-
 /// Detects the column that names the patients, from the first records.
-pub(super) fn detect_subject<R: Read>(opened: &OpenCsv<R>) -> Result<Option<usize>, TableError> {
+fn detect_subject<R: Read>(opened: &OpenCsv<R>) -> Result<Option<usize>, TableError> {
     let names: Vec<&str> = opened.names.iter().map(String::as_str).collect();
     let mut scanner = TableScanner::new(&names, detect::Options::default());
     if let Some(raw) = &opened.first {
@@ -169,23 +110,14 @@ pub(super) fn detect_subject<R: Read>(opened: &OpenCsv<R>) -> Result<Option<usiz
     Ok(find_subject(&scanner.finish()))
 }
 
-pub(super) fn detect_columns<R: Read>(
-    opened: &OpenCsv<R>,
-    wanted: &dyn Fn(&str) -> bool,
-) -> Result<Vec<ColumnFinding>, TableError> {
-    let names: Vec<&str> = opened.names.iter().map(String::as_str).collect();
-    let wanted: Vec<usize> = (0..names.len()).filter(|column| wanted(names[*column])).collect();
-    if wanted.is_empty() {
-        return Ok(Vec::new());
-    }
-    let learnt = opened.learnt.as_ref().filter(|_| wanted.len() == names.len());
-    memoised(learnt.map(|learnt| &learnt.findings), || {
-        let parse = |raw| Block::parse(raw, &opened.dialect, Some(names.len()));
+fn detect_columns<R: Read>(opened: &OpenCsv<R>) -> Result<Vec<ColumnFinding>, TableError> {
+    memoised(opened.learnt.as_ref().map(|learnt| &learnt.findings), || {
+        let parse = |raw| Block::parse(raw, &opened.dialect, Some(opened.names.len()));
         let block = opened.first.as_ref().map(parse).transpose()?;
         // One column after the other, so that a wide table needs only one scanner at a time.
-        let findings = names.iter().enumerate().map(|(column, name)| {
+        let findings = opened.names.iter().enumerate().map(|(column, name)| {
             let mut scanner = TableScanner::new(&[name], detect::Options::default());
-            if let Some(block) = block.as_ref().filter(|_| wanted.binary_search(&column).is_ok()) {
+            if let Some(block) = &block {
                 let records = block.records().min(DETECTION_RECORDS);
                 scanner.cells(0, block.cell_bytes(0..records, column));
             }
@@ -200,7 +132,19 @@ impl<R: Read> TableHead for OpenCsv<R> {
         Ok(self.names.clone())
     }
 
-    fn detect_first(&self) -> Result<Vec<ColumnFinding>, TableError> {
-        detect_columns(self, &|_| true)
+    fn detect(&self) -> Result<Vec<ColumnFinding>, TableError> {
+        detect_columns(self)
+    }
+
+    fn subject(&self) -> Result<Option<usize>, TableError> {
+        detect_subject(self)
+    }
+
+    fn rounded(&mut self) -> Result<Vec<usize>, TableError> {
+        Ok(self.reading()?.rounded().collect())
+    }
+
+    fn spelling(&mut self, _: usize, _: Order) -> Result<(TableSpelling, u8), TableError> {
+        Ok((self.reading()?, self.dialect.delimiter))
     }
 }

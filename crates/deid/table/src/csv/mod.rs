@@ -10,29 +10,28 @@
 //!
 //! | module | subject |
 //! |---|---|
-//! | `format`, `reader` | the two interfaces of a table |
+//! | `reader`, `writer` | decodes a table; encodes its release |
 //! | `open`, `cached` | opens a file; keeps its beginning between passes |
 //! | `heading`, `sieve`, `sums` | finds the records among titles, blank rows and totals |
 //! | `column_names`, `unquoted` | headers of codes or without rows; exports that never quote |
 //! | `coded_header` | headers that name genes, tests or diagnoses by their codes |
 //! | `records` | writes released records |
-//! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
+//! | `look`, `recode` | kinds and roots; a table that is generalised without a plan |
 
 pub(super) mod cached;
 mod coded_header;
 mod column_names;
-pub(super) mod format;
-mod formulas;
+pub(super) mod formulas;
 mod heading;
 pub(super) mod look;
 pub(super) mod open;
 pub(super) mod reader;
 pub(super) mod recode;
-mod records;
-pub(super) mod run;
+pub(super) mod records;
 mod sieve;
 mod sums;
 mod unquoted;
+pub(super) mod writer;
 
 pub use medveil_deid_core::csv::block::Block;
 pub use medveil_deid_core::csv::blocks::{Blocks, RawBlock};

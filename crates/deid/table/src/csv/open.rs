@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::{Blocks, RawBlock};
-use medveil_deid_core::csv::dialect::{Around, Dialect, Hints};
+use medveil_deid_core::csv::dialect::{Around, Dialect};
 use medveil_deid_core::csv::encoding::{
     Encoding, TextReader, UTF8_MARK, ends_in_returns, replace_returns,
 };
@@ -31,24 +31,24 @@ use crate::memo::memoised;
 pub(super) const HEAD: usize = 1 << 20;
 
 /// A table with its header and first records already read.
-pub(super) struct OpenCsv<R> {
+pub(crate) struct OpenCsv<R> {
     blocks: Blocks<TextReader<R>>,
     /// The dialect of the records that come out.
-    pub(super) dialect: Dialect,
+    pub(crate) dialect: Dialect,
     /// The dialect of the file.
     source: Dialect,
     /// `None` if every row is a record.
     sieve: Option<RowFilter>,
-    pub(super) first: Option<RawBlock>,
-    pub(super) names: Vec<String>,
-    pub(super) header: Option<Vec<u8>>,
+    pub(crate) first: Option<RawBlock>,
+    pub(crate) names: Vec<String>,
+    pub(crate) header: Option<Vec<u8>>,
     /// What the passes over this file share, if it is cached.
-    pub(super) learnt: Option<Arc<CachedFindings>>,
+    pub(crate) learnt: Option<Arc<CachedFindings>>,
 }
 
 impl<R: Read> OpenCsv<R> {
     /// The next records. The ones that were read for detection come first.
-    pub(super) fn next_block(&mut self, job: &Job<'_>) -> Result<Option<RawBlock>, TableError> {
+    pub(crate) fn next_block(&mut self, job: &Job<'_>) -> Result<Option<RawBlock>, TableError> {
         job.check()?;
         match self.first.take() {
             Some(block) => Ok(Some(block)),
@@ -57,7 +57,7 @@ impl<R: Read> OpenCsv<R> {
     }
 
     /// The threads for reading its records. A small table has only its first block.
-    pub(super) fn width(&self, job: &Job<'_>) -> Width {
+    pub(crate) fn width(&self, job: &Job<'_>) -> Width {
         if self.blocks.has_ended() { job.width().for_items(1) } else { job.width() }
     }
 
@@ -85,7 +85,7 @@ impl<R: Read> OpenCsv<R> {
     }
 
     /// Detects from the first records how the values of each column are written.
-    pub(super) fn reading(&mut self) -> Result<TableSpelling, TableError> {
+    pub(crate) fn reading(&mut self) -> Result<TableSpelling, TableError> {
         let (columns, declared) = (self.names.len(), self.source.around.dates);
         let reading = match &self.first {
             Some(raw) => memoised(self.learnt.as_ref().map(|learnt| &learnt.spelling), || {
@@ -102,23 +102,23 @@ impl<R: Read> OpenCsv<R> {
     }
 
     /// Records the number of columns whose identifiers a spreadsheet has rounded.
-    pub(super) fn note_rounded(&mut self, columns: usize) {
+    pub(crate) fn note_rounded(&mut self, columns: usize) {
         self.source.around.rounded = columns as u32;
     }
 
     /// Describes how the file is written. The counts of rows that were left out are complete only
     /// after the last record.
-    pub(super) fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         self.describe_with(self.other_rows())
     }
 
     /// The counts of the rows that have been left out so far.
-    pub(super) fn other_rows(&self) -> Around {
+    pub(crate) fn other_rows(&self) -> Around {
         self.sieve.as_ref().map_or(self.source.around, |sieve| sieve.left_out)
     }
 
     /// Like [`describe`](Self::describe), with the counts of a pass that has read all rows.
-    pub(super) fn describe_with(&self, other_rows: Around) -> String {
+    pub(crate) fn describe_with(&self, other_rows: Around) -> String {
         let Around { blank, headers, totals, notes, .. } = other_rows;
         let around = Around { blank, headers, totals, notes, ..self.source.around };
         Dialect { around, ..self.source }.describe()
@@ -195,16 +195,6 @@ fn block_size(columns: usize, job: &Job<'_>) -> usize {
     const BYTES_PER_COLUMN: usize = 1 << 10;
     let affordable = job.cache_memory() / (12 * job.width().in_flight.get());
     job.block_size().max(affordable.min(columns * BYTES_PER_COLUMN))
-}
-
-/// The statements by which to read a table that a command makes from `input`. Statements and
-/// findings about the rows around the records of `input` don't apply to it.
-///
-/// # Errors
-/// The first fault in the beginning of the file.
-pub(super) fn released_hints(input: impl CsvContent, job: &Job<'_>) -> Result<Hints, TableError> {
-    let dialect = open(input, job)?.dialect;
-    Ok(Hints { clean: true, ..dialect.hints() })
 }
 
 /// Keeps only the header and the records of a whole file in the dialect `source`. The result has

@@ -1,56 +1,57 @@
-//! Implements [`TableReader`] for delimited text.
+//! Decodes delimited text into blocks.
+
+use std::fs::File;
 
 use medveil_columns::{ColumnEncoder, EncodedColumn};
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::RawBlock;
-use medveil_deid_core::csv::dialect::Around;
+use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::merkle::{self, Hash};
 use medveil_deid_core::pipeline;
 use medveil_deid_core::study::Prf;
 
-use super::cached::CsvContent;
-use super::look::detect_subject;
+use super::cached::{CachedCsv, CachedInput, CsvContent};
 use super::open::{OpenCsv, open};
 use super::records::forms;
-use super::run::{bind, leaves_of, origin, parse};
-use crate::bind::Binding;
-use crate::block::{ColumnBlock, TextRows};
-use crate::reader::{ReadExtent, TableReader};
-use crate::shared_facts::Terms;
+use crate::block::{BlockOrigin, ColumnBlock, ReadExtent, TextRows};
 
 /// An open CSV file.
-pub(crate) struct CsvReader<C: CsvContent>(pub(super) OpenCsv<C::Bytes>);
+pub(crate) struct CsvReader(pub(crate) OpenCsv<<CachedInput as CsvContent>::Bytes>);
 
-impl<C: CsvContent<Bytes: Send>> TableReader for CsvReader<C> {
-    type Input = C;
-    type Block<'a> = Block<'a>;
-
-    fn open(input: C, job: &Job<'_>) -> Result<Self, TableError> {
+impl CsvReader {
+    pub(crate) fn open(
+        file: File,
+        cache: Option<&CachedCsv>,
+        job: &Job<'_>,
+    ) -> Result<Self, TableError> {
+        let input = match cache {
+            Some(cache) => cache.input(file)?,
+            None => CachedInput::uncached(file)?,
+        };
         open(input, job).map(CsvReader)
     }
 
-    fn names(&self) -> &[String] {
-        &self.0.names
+    /// The records that were read with the header, until a pass takes them.
+    pub(crate) fn first_block(&self) -> Result<Option<Block<'_>>, TableError> {
+        let OpenCsv { first, dialect, names, .. } = &self.0;
+        first.as_ref().map(|raw| Block::parse(raw, dialect, Some(names.len()))).transpose()
     }
 
-    fn describe(&self) -> String {
-        self.0.describe()
+    /// About the number of records in a file of `size` bytes, by its first block.
+    pub(crate) fn estimated_records(&self, size: u64) -> u64 {
+        let Some(first) = &self.0.first else { return 0 };
+        let records = memchr::memchr_iter(b'\n', &first.bytes).count().max(1) as u64;
+        size / (first.bytes.len() as u64 / records).max(1)
     }
 
-    fn subject(&self, _: &Job<'_>) -> Result<Option<usize>, TableError> {
-        detect_subject(&self.0)
-    }
-
-    fn rounded(&mut self) -> Result<Vec<usize>, TableError> {
-        Ok(self.0.reading()?.rounded().collect())
-    }
-
-    fn read<T: Send>(
+    /// `work` also gets the number of the block's first record, and `each` the bytes of the block.
+    pub(crate) fn read<T: Send>(
         &mut self,
         job: &Job<'_>,
-        work: impl Fn(&Self::Block<'_>, u64) -> T + Sync,
-        mut each: impl FnMut(T, u64) -> Result<(), TableError>,
+        work: &(dyn Fn(&Block<'_>, u64) -> Result<T, TableError> + Sync),
+        each: &mut dyn FnMut((T, u64)) -> Result<(), TableError>,
     ) -> Result<(), TableError> {
         let (dialect, columns) = (self.0.dialect, self.0.names.len());
         pipeline::run(
@@ -59,21 +60,13 @@ impl<C: CsvContent<Bytes: Send>> TableReader for CsvReader<C> {
             |raw: RawBlock| {
                 let block = Block::parse(&raw, &dialect, Some(columns))?;
                 let first = block.first_record - u64::from(dialect.header);
-                Ok((work(&block, first), raw.bytes.len() as u64))
+                Ok((work(&block, first)?, raw.bytes.len() as u64))
             },
-            |(part, bytes)| each(part, bytes),
+            each,
         )
     }
 
-    fn other_rows(&self) -> Around {
-        self.0.other_rows()
-    }
-
-    fn bind(&mut self, terms: &Terms<'_>, _: &Job<'_>) -> Result<Binding, TableError> {
-        bind(&mut self.0, terms)
-    }
-
-    fn encode<T: Send>(
+    pub(crate) fn encode<T: Send>(
         &mut self,
         extent: ReadExtent,
         leaf_key: &Prf,
@@ -119,5 +112,33 @@ impl TextRows for Block<'_> {
 
     fn repeated(&self, column: usize) -> Vec<bool> {
         Block::repeated(self, column)
+    }
+}
+
+pub(super) fn leaves_of(block: &Block<'_>, key: &Prf) -> Vec<Hash> {
+    merkle::leaves(key, (0..block.records()).map(|r| block.record(r)))
+}
+
+/// Splits a block into fields. An error names its column.
+fn parse<'a>(
+    raw: &'a RawBlock,
+    dialect: &Dialect,
+    names: &[String],
+) -> Result<Block<'a>, TableError> {
+    Block::parse(raw, dialect, Some(names.len())).map_err(|mut error| {
+        if let Some((number, name)) = &mut error.place.column {
+            *name = names.get(*number - 1).cloned().unwrap_or_default();
+        }
+        error
+    })
+}
+
+fn origin(raw: &RawBlock, dialect: &Dialect) -> BlockOrigin {
+    let header_rows = u64::from(dialect.header);
+    BlockOrigin {
+        first: raw.first_record - header_rows,
+        other_rows: raw.skipped + header_rows,
+        gaps: raw.gaps.clone(),
+        bytes: raw.bytes.len() as u64,
     }
 }

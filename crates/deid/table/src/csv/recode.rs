@@ -1,117 +1,22 @@
-//! Counts the tuples of CSV files, and writes generalised ones.
+//! Writes a CSV file with the labels that a search has chosen.
 
-use std::io::{Read, Write};
+use std::io::Write;
 
-use medveil_deid_core::action::Refusal;
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::RawBlock;
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::csv::write::{neutralised, write_field};
-use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::pipeline;
 use medveil_deid_core::search::Recoding;
-use medveil_deid_core::{cell, pipeline};
-use medveil_treatment::is_rounded;
 use sha2::{Digest, Sha256};
 
-use super::cached::CsvContent;
 use super::formulas::has_sign;
-use super::open::{OpenCsv, open};
-use super::run::write_error;
+use super::reader::CsvReader;
+use super::writer::write_error;
 use crate::execute::is_empty;
-use crate::recode::{
-    CodedBlock, Counted, Recoded, RoleIndices, Roles, TupleCollector, encode, is_suppressed, labels,
-};
-use crate::survey::{Sought, Survey, SurveyPart};
-use crate::watch::{Hidden, IdentifierWatch, hidden_in};
-
-/// Surveys a CSV file as it stands, and looks for identifiers in the watched columns.
-///
-/// # Errors
-/// The first fault in source order, with its place. A value that its hierarchy does not have is a
-/// fault, and so is a patient's number that a spreadsheet has rounded.
-pub(super) fn survey(
-    input: impl CsvContent<Bytes: Send>,
-    sought: &Sought<'_>,
-    job: &Job<'_>,
-) -> Result<(Survey, Vec<Hidden>), TableError> {
-    let mut opened = open(input, job)?;
-    let (dialect, columns) = (opened.dialect, opened.names.len());
-    let (focus, subject) = sought.places(&opened.names)?;
-    let name = |c: usize| (c + 1, opened.names[c].clone());
-    let mut survey = Survey::as_it_stands(&focus, sought, focus.columns().map(name).collect());
-    let mut watch = IdentifierWatch::new(&opened.names, sought.watched);
-    let watched = watch.columns();
-    let subject_name = subject.map(|c| opened.names[c].clone()).unwrap_or_default();
-    pipeline::run(
-        job.width(),
-        || opened.next_block(job),
-        |raw: RawBlock| {
-            let size = raw.bytes.len() as u64;
-            let block = Block::parse(&raw, &dialect, Some(columns))?;
-            let row = |r: usize| block.row(block.first_record + 1 + r as u64);
-            if let Some(column) = subject
-                && let Some(r) = block.column(column).position(|text| is_rounded(&cell::text(text)))
-            {
-                let rounded = Trouble::Undecided(Refusal::Rounded);
-                return Err(TableError::at_cell(row(r), column + 1, &subject_name, rounded));
-            }
-            let hidden = hidden_in(&block, &watched);
-            Ok((SurveyPart::as_it_stands(&focus, subject, &block, row), hidden, size))
-        },
-        |(part, hidden, size)| {
-            (job.progress)(size);
-            watch.absorb(hidden);
-            survey.absorb(part)
-        },
-    )?;
-    Ok((survey.finish(), watch.finish()))
-}
-
-/// Turns a survey into the tuples of `roles`, and counts the population.
-pub(super) fn count(
-    survey: &Survey,
-    population: Option<impl Read + Send>,
-    roles: &Roles,
-    job: &Job<'_>,
-) -> Result<Counted, TableError> {
-    let mut collector = TupleCollector::new(survey, roles)?;
-    if let Some(population) = population {
-        let counted = open(population, job).and_then(|opened| {
-            each_block(opened, &roles.of_population(), job, |block| {
-                collector.absorb_population(block);
-                Ok(())
-            })
-        });
-        counted.map_err(TableError::of_population)?;
-    }
-    Ok(collector.finish())
-}
-
-fn each_block<R: Read + Send>(
-    mut opened: OpenCsv<R>,
-    roles: &Roles,
-    job: &Job<'_>,
-    mut sink: impl FnMut(&CodedBlock) -> Result<(), TableError>,
-) -> Result<(), TableError> {
-    let dialect = opened.dialect;
-    let places = roles.places(&opened.names)?;
-    let columns = opened.names.len();
-    pipeline::run(
-        job.width(),
-        || opened.next_block(job),
-        |raw: RawBlock| {
-            let size = raw.bytes.len() as u64;
-            let block = Block::parse(&raw, &dialect, Some(columns))?;
-            let encoded = encode(roles, &places, &block, block.first_record + 1);
-            Ok((encoded.map_err(|error| block.locate(error))?, size))
-        },
-        |(block, size)| {
-            (job.progress)(size);
-            sink(&block)
-        },
-    )
-}
+use crate::recode::{Recoded, RoleIndices, Roles, encode, is_suppressed, labels};
 
 /// Writes a generalised CSV file. `recoding` gives the quasi-identifiers, dropped columns are left
 /// out, and all others leave unchanged, except that formulas get a leading apostrophe.
@@ -119,14 +24,13 @@ fn each_block<R: Read + Send>(
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
 /// must throw it away.
-pub(super) fn recode(
-    input: impl CsvContent<Bytes: Send>,
+pub(crate) fn recode(
+    CsvReader(mut opened): CsvReader,
     output: &mut dyn Write,
     roles: &Roles,
     recoding: &Recoding,
     job: &Job<'_>,
 ) -> Result<Recoded, TableError> {
-    let mut opened = open(input, job)?;
     let dialect = opened.dialect;
     let places = roles.places(&opened.names)?;
     let columns = opened.names.len();

@@ -31,7 +31,7 @@ pub(super) fn forms(raw: &RawBlock, block: &Block<'_>) -> BlockForms {
 }
 
 /// Writes the released records of blocks.
-pub(super) struct RecordWriter<'a> {
+pub(crate) struct RecordWriter<'a> {
     pub(super) binding: &'a Binding,
     pub(super) dialect: Dialect,
     /// What a record without a line end gets. That is empty unless records change their order.
@@ -39,7 +39,7 @@ pub(super) struct RecordWriter<'a> {
 }
 
 impl RecordWriter<'_> {
-    pub(super) fn write(&self, source: &ColumnBlock, done: &TransformedBlock) -> RecordBytes {
+    pub(crate) fn write(&self, source: &ColumnBlock, done: &TransformedBlock) -> RecordBytes {
         let written = (0..self.binding.columns.len()).filter(|at| self.binding.is_written(*at));
         let written = Vec::from_iter(written);
         let columns = written.iter().enumerate().map(|(position, at)| {

@@ -90,16 +90,14 @@ use self::finish::LabelledTable;
 pub use self::frozen::{Labelling, Waiting};
 use self::group::SolvedTables;
 pub(super) use self::labels::TableLabels;
-pub use self::observe::Observations;
-pub(super) use self::observe::observe;
+pub use self::observe::{Observations, observe};
 pub use self::recoder::Recoder;
 use self::settings::RecodingSettings;
 pub use self::settings::Tightening;
 pub use self::timeline::Timelines;
 use crate::generalise::{Generalisation, asked};
-use crate::reader::TableReader;
+
 use crate::register::CategoryColumn;
-use crate::shared_facts::Terms;
 
 /// The local recoding of a run.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
@@ -244,19 +242,6 @@ impl LocalRecoding {
     pub fn refusals(&self) -> &[Words] {
         &self.refusals
     }
-}
-
-/// Recodes a table that is the only one of its run.
-pub(super) fn search<R: TableReader>(
-    input: R::Input,
-    terms: &Terms<'_>,
-    folder: Option<&Path>,
-    job: &Job<'_>,
-) -> Result<Option<Generalisation>, TableError> {
-    let (tables, tightening) = (vec![observe::<R>(input, terms, job)?], &Tightening::default());
-    let plan = (terms.plan, folder);
-    let mut recoding = LocalRecoding::new(tables, plan, terms.study, tightening, job)?;
-    Ok(recoding.take(terms.beside.file))
 }
 
 fn write_words<W: io::Write>(all: &[Words], writer: &mut W) -> io::Result<()> {

@@ -23,12 +23,12 @@ use super::runs::runs;
 use super::spill::SpilledRecords;
 use super::stay::StayColumns;
 use crate::bind::Binding;
-use crate::block::ColumnBlock;
+use crate::block::{ColumnBlock, ReadExtent};
 use crate::execute::{BlockSelection, transform};
 use crate::fingerprints::{ids, people};
 use crate::generalise::protected;
+use crate::input::TableInput;
 use crate::pass::BoundTable;
-use crate::reader::{ReadExtent, TableReader};
 use crate::register::pseudonym_column;
 use crate::shared_facts::{SharedFacts, Terms, left_out};
 use crate::summary::Grain;
@@ -370,9 +370,12 @@ impl ObservedColumn {
     }
 }
 
-/// Reads a table.
-pub(crate) fn observe<R: TableReader>(
-    input: R::Input,
+/// Collects what the rules release in the quasi-identifiers, for local recoding.
+///
+/// # Errors
+/// The first fault in the order of the file.
+pub fn observe(
+    input: TableInput<'_>,
     terms: &Terms<'_>,
     job: &Job<'_>,
 ) -> Result<Observations, TableError> {
@@ -386,7 +389,7 @@ pub(crate) fn observe<R: TableReader>(
         };
         // Only demographics are recoded in shards. Other searches need all records at once.
         let may_spill = Knowledge::assumed_by(terms.plan) == Knowledge::Demographics;
-        let mut table = BoundTable::<R>::open(input, terms, job)?;
+        let mut table = BoundTable::open(input, terms, job)?;
         let reads_all = observer.reads_all(&table.binding);
         table.scan(
             if reads_all { ReadExtent::CellsAndLeaves } else { ReadExtent::FirstBlock },

@@ -1,12 +1,16 @@
 //! A batch of Arrow columns as texts, leaves and encoded columns.
 
+use std::num::NonZeroUsize;
+
 use arrow_array::ArrayRef;
-use arrow_schema::DataType;
+use medveil_deid_core::detect::TableScanner;
 use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::job::Job;
 use medveil_deid_core::merkle::{self, Hash};
+use medveil_deid_core::pipeline::Width;
 use medveil_deid_core::study::Prf;
 
-use super::file::NumberedBatch;
+use super::file::{BatchReader, BatchSizes, NumberedBatch};
 use super::record::TypedColumn;
 use super::{cells, values};
 use crate::block::{BlockOrigin, ColumnBlock, ColumnForms, TextRows};
@@ -51,20 +55,32 @@ impl BatchText {
         batch: &NumberedBatch,
         max_record: usize,
     ) -> Result<BatchText, TableError> {
-        Self::of(batch, max_record, |of| values::is_readable(batch.records.schema_ref(), of))
+        Self::of_some(batch, max_record, |_| true)
+    }
+
+    /// The same for the `wanted` columns alone.
+    pub(super) fn of_some(
+        batch: &NumberedBatch,
+        max_record: usize,
+        wanted: impl Fn(usize) -> bool,
+    ) -> Result<BatchText, TableError> {
+        let schema = batch.records.schema_ref();
+        let is_readable = |at: usize| values::is_readable(schema, schema.field(at).data_type());
+        Self::of(batch, max_record, |at| wanted(at) && is_readable(at))
     }
 
     fn of(
         batch: &NumberedBatch,
         max_record: usize,
-        wanted: impl Fn(&DataType) -> bool,
+        wanted: impl Fn(usize) -> bool,
     ) -> Result<BatchText, TableError> {
         // The text of a column can only be too long if its records exceed any sensible limit.
-        let column = |array: &ArrayRef| match wanted(array.data_type()) {
+        let column = |(at, array): (usize, &ArrayRef)| match wanted(at) {
             true => TypedColumn::in_table(batch.records.schema_ref(), array).map(Some),
             false => Ok(None),
         };
-        let columns: Result<Vec<_>, _> = batch.records.columns().iter().map(column).collect();
+        let columns: Result<Vec<_>, _> =
+            batch.records.columns().iter().enumerate().map(column).collect();
         let columns = columns.map_err(|_| {
             TableError::at_row(batch.first + 1, Trouble::TooLong { limit: max_record })
         })?;
@@ -75,6 +91,24 @@ impl BatchText {
             return Err(TableError::at_row(batch.first + row as u64 + 1, trouble));
         }
         Ok(BatchText { columns, rows: batch.records.num_rows() })
+    }
+
+    /// Moves the columns to these positions in a table with `width` columns.
+    pub(super) fn place_columns(&mut self, positions: &[usize], width: usize) {
+        let empty = std::iter::repeat_with(|| None).take(width).collect();
+        let decoded = std::mem::replace(&mut self.columns, empty);
+        for (at, column) in positions.iter().zip(decoded) {
+            self.columns[*at] = column;
+        }
+    }
+
+    /// Passes all cells to a detector.
+    pub(crate) fn scan(&self, scanner: &mut TableScanner) {
+        for (at, column) in self.columns.iter().enumerate() {
+            if let Some(column) = column {
+                scanner.cells(at, (0..self.rows).map(|row| column.text(row).as_bytes()));
+            }
+        }
     }
 
     pub(super) fn bytes(&self) -> usize {
@@ -145,4 +179,22 @@ impl TextRows for BatchText {
     fn text(&self, row: usize, column: usize) -> &str {
         self.columns[column].as_ref().map_or("", |column| column.text(row))
     }
+}
+
+pub(super) fn next(
+    batches: &mut BatchReader,
+    job: &Job<'_>,
+) -> Result<Option<NumberedBatch>, TableError> {
+    job.check()?;
+    batches.next_batch()
+}
+
+/// The number of threads and of batches in flight. Batches have the same size on every machine, so
+/// little memory means fewer of them in flight.
+pub(super) fn width(job: &Job<'_>, cut: BatchSizes) -> Width {
+    // A batch is held as columns and as text, both before and after its actions.
+    let cost = cut.batch_bytes.saturating_mul(6).max(1);
+    let room = NonZeroUsize::new(job.memory / cost).unwrap_or(NonZeroUsize::MIN);
+    let width = job.width();
+    Width { threads: width.threads.min(room), in_flight: width.in_flight.min(room) }
 }

@@ -31,7 +31,7 @@ impl ParquetDescription {
 }
 
 /// Adds to `format` how the source was read.
-pub(super) fn receipt_format(format: &str, source: &ParquetSource) -> String {
+pub(crate) fn receipt_format(format: &str, source: &ParquetSource) -> String {
     match &source.zone {
         _ if !is_by_value(source.schema()) => format.to_owned(),
         Some(zone) => format!("{format}{BY_VALUE}{ZONE}{zone}"),

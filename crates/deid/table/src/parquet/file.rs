@@ -7,6 +7,7 @@
 //! The number of rows in a batch and in a row group depends only on the file. The writer cuts pages
 //! where batches end, so otherwise the bytes of the output would depend on the machine.
 
+use std::collections::HashMap;
 use std::fs::File;
 use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -43,15 +44,15 @@ const GROUP_BYTES: u64 = 64 << 20;
 const LARGEST_GROUP: u64 = 1 << 20;
 
 /// A table whose footers have been read.
-pub(super) struct ParquetSource {
+pub(crate) struct ParquetSource {
     origin: SourceOrigin,
     schema: SchemaRef,
     /// The size of the records without compression.
     encoded: u64,
     /// The size of the files in bytes.
-    pub(super) size: u64,
+    pub(crate) size: u64,
     /// The number of records.
-    pub(super) rows: u64,
+    pub(crate) rows: u64,
     /// The compression of the first column. The output uses it, too.
     pub(super) compression: Compression,
     /// The time zone for the receipt.
@@ -59,7 +60,7 @@ pub(super) struct ParquetSource {
 }
 
 enum SourceOrigin {
-    Stored(Box<StoredFile>),
+    Stored(Box<StoredFile>, OnceLock<HeadFindings>),
     ByValue(Arc<PartsLayout>),
 }
 
@@ -81,20 +82,20 @@ impl ParquetSource {
         let file = StoredFile::open(Content::new(file)?)?;
         let StoredFile { encoded, size, rows, compression, .. } = file;
         let schema = Arc::new(Schema::new(file.schema().fields().clone()));
-        let origin = SourceOrigin::Stored(Box::new(file));
+        let origin = SourceOrigin::Stored(Box::new(file), OnceLock::new());
         Ok(ParquetSource { origin, schema, encoded, size, rows, compression, zone: None })
     }
 
-    /// Where the passes over a table that is read by value share what its first records show.
-    pub(super) fn head_cache(&self) -> Option<&OnceLock<HeadFindings>> {
+    /// What its first records show. All passes over a table that is read by value share it.
+    pub(super) fn head_cache(&self) -> &OnceLock<HeadFindings> {
         match &self.origin {
-            SourceOrigin::Stored(_) => None,
-            SourceOrigin::ByValue(layout) => Some(&layout.head),
+            SourceOrigin::Stored(_, head) => head,
+            SourceOrigin::ByValue(layout) => &layout.head,
         }
     }
 
     /// The names and types of the columns.
-    pub(super) fn schema(&self) -> &SchemaRef {
+    pub(crate) fn schema(&self) -> &SchemaRef {
         &self.schema
     }
 
@@ -102,11 +103,12 @@ impl ParquetSource {
     pub(super) fn names(&self) -> Result<Vec<String>, TableError> {
         let names: Vec<String> =
             self.schema().fields().iter().map(|field| field.name().trim().to_owned()).collect();
+        let mut seen = HashMap::with_capacity(names.len());
         for (i, name) in names.iter().enumerate() {
             if name.is_empty() {
                 return Err(TableError::at_column(i + 1, "", Trouble::Nameless));
             }
-            if let Some(first) = names[..i].iter().position(|other| other == name) {
+            if let Some(first) = seen.insert(name, i) {
                 return Err(TableError::at_column(
                     i + 1,
                     "",
@@ -171,7 +173,7 @@ impl ParquetSource {
         let all = || (0..self.schema.fields().len()).collect();
         let columns = columns.map_or_else(all, <[usize]>::to_vec);
         let reader = match &self.origin {
-            SourceOrigin::Stored(file) => file.records(batch, expected, columns)?,
+            SourceOrigin::Stored(file, _) => file.records(batch, expected, columns)?,
             SourceOrigin::ByValue(layout) => {
                 chain::records(layout.clone(), batch, expected, columns)
             }

@@ -16,7 +16,7 @@ use super::file::ParquetSink;
 use crate::record_bytes::RecordBytes;
 
 /// Writes records, and builds the Merkle tree over them.
-pub(super) struct OutgoingRows<'a> {
+pub(crate) struct OutgoingRows<'a> {
     pub(super) sink: ParquetSink<'a>,
     /// It begins with the leaf of the header.
     pub(super) tree: Builder,
@@ -36,7 +36,7 @@ type SortedBatch = Vec<(Arc<SortedRecords>, Range<usize>)>;
 impl OutgoingRows<'_> {
     /// Adds [rows of codes](super::coded_rows) with their leaves and, if they are shuffled, their
     /// ranks.
-    pub(super) fn write(
+    pub(crate) fn write(
         &mut self,
         rows: &RecordBytes,
         leaves: &[Hash],

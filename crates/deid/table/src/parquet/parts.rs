@@ -8,17 +8,16 @@ use std::io;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::merkle::{Builder, Hash, leaf};
-use medveil_deid_core::persons::{PatientColumns, Persons};
+
 use medveil_deid_core::pipeline;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_errors::phrase;
 
 use super::batch::BatchText;
 use super::file::ParquetSource;
-use super::reader::ParquetReader;
+
+use super::batch::{next, width};
 use super::record::header;
-use super::run::{next, width};
-use crate::linkage::patients;
 
 /// The format of such a table in a receipt. Its path is that of the folder with the files.
 pub const IN_PARTS: &str = "parquet (zstd) in parts";
@@ -48,22 +47,6 @@ pub fn hash_parts(
     }
     let records = tree.count().checked_sub(1).ok_or_else(|| TableError::new(Trouble::Empty))?;
     Ok(Side::new(&tree, records, bytes))
-}
-
-/// The patients of a released table in several files, by their pseudonyms in it.
-///
-/// # Errors
-/// The first fault in the order of the files; a column that is missing.
-pub fn patients_of_parts(
-    files: &mut dyn Iterator<Item = io::Result<File>>,
-    columns: &PatientColumns,
-    job: &Job<'_>,
-) -> Result<Persons, TableError> {
-    let mut persons = Persons::default();
-    for file in files {
-        persons.absorb(patients::<ParquetReader>(file?, columns, job)?)?;
-    }
-    Ok(persons.complete())
 }
 
 /// Passes the leaves of a file's records to `each`, in order.

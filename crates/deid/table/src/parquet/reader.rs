@@ -1,102 +1,94 @@
-//! Implements [`TableReader`] for Parquet files.
+//! Decodes a Parquet file into blocks.
+//!
+//! It has no header row: **row N in an error is record N, from 1**.
 
 use std::fs::File;
 
-use medveil_deid_core::error::TableError;
+use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::study::Prf;
 
-use super::batch::{self, BatchText};
-use super::file::{BatchSizes, ParquetSource};
+use super::batch::{self, BatchText, next, width};
+use super::file::{ParquetSource, compression_name};
 use super::look::ParquetHead;
-use super::run::{bind, next, width};
-use super::values::is_readable;
-use crate::bind::Binding;
-use crate::block::ColumnBlock;
-use crate::reader::{ReadExtent, TableReader};
-use crate::shared_facts::Terms;
+use super::{text, values};
+use crate::block::{ColumnBlock, ReadExtent};
 
 /// An open Parquet file.
 pub(crate) struct ParquetReader {
-    pub(super) source: ParquetSource,
-    names: Vec<String>,
-    /// Known once a plan is bound.
-    sizes: Option<BatchSizes>,
+    pub(crate) source: ParquetSource,
+    pub(crate) names: Vec<String>,
     /// The number of its first record, if it is a partition of a table.
-    first: u64,
+    pub(crate) first: u64,
 }
 
 impl ParquetReader {
-    pub(super) fn batch_sizes(&self, job: &Job<'_>) -> Result<BatchSizes, TableError> {
-        self.sizes.map_or_else(|| ParquetHead::new(&self.source, job).batch_sizes(), Ok)
-    }
-}
-
-impl TableReader for ParquetReader {
-    type Input = File;
-    type Block<'a> = BatchText;
-
-    fn open(input: File, _: &Job<'_>) -> Result<Self, TableError> {
-        let source = ParquetSource::open(input)?;
-        Ok(ParquetReader { names: source.names()?, source, sizes: None, first: 0 })
+    pub(crate) fn open(file: File) -> Result<Self, TableError> {
+        let source = ParquetSource::open(file)?;
+        Ok(ParquetReader { names: source.names()?, source, first: 0 })
     }
 
-    fn names(&self) -> &[String] {
-        &self.names
+    /// The format, for reports and schemas.
+    pub(crate) fn describe(&self) -> String {
+        format!("parquet ({})", compression_name(self.source.compression))
     }
 
-    fn describe(&self) -> String {
-        String::new()
+    pub(crate) fn check_readable(&self, column: usize) -> Result<(), TableError> {
+        let schema = self.source.schema();
+        let data_type = schema.field(column).data_type();
+        if values::is_readable(schema, data_type) {
+            return Ok(());
+        }
+        let trouble = Trouble::Type(text::name(data_type));
+        Err(TableError::at_column(column + 1, &self.names[column], trouble))
     }
 
-    fn subject(&self, job: &Job<'_>) -> Result<Option<usize>, TableError> {
-        ParquetHead::new(&self.source, job).subject()
+    pub(crate) fn first_batch(&self, job: &Job<'_>) -> Result<Option<BatchText>, TableError> {
+        let first = next(&mut self.source.head()?, job)?;
+        first.map(|batch| BatchText::of_readable(&batch, job.max_record)).transpose()
     }
 
-    fn rounded(&mut self) -> Result<Vec<usize>, TableError> {
-        self.source.rounded()
-    }
-
-    fn read<T: Send>(
-        &mut self,
+    /// Decodes these `columns`, or all if it names none. `work` also gets the number of the batch's
+    /// first record, and `each` the bytes of the batch.
+    pub(crate) fn read<T: Send>(
+        &self,
+        columns: &[usize],
         job: &Job<'_>,
-        work: impl Fn(&Self::Block<'_>, u64) -> T + Sync,
-        mut each: impl FnMut(T, u64) -> Result<(), TableError>,
+        work: &(dyn Fn(&BatchText, u64) -> Result<T, TableError> + Sync),
+        each: &mut dyn FnMut((T, u64)) -> Result<(), TableError>,
     ) -> Result<(), TableError> {
-        let cut = self.source.cut(0);
-        let mut batches = self.source.batches(cut.batch_rows)?;
+        let mut columns = columns.to_vec();
+        columns.sort_unstable();
+        columns.dedup();
+        let sizes = self.source.cut(0);
+        let mut batches = match columns.is_empty() {
+            true => self.source.batches(sizes.batch_rows)?,
+            false => self.source.batches_of(&columns, sizes.batch_rows)?,
+        };
         pipeline::run(
-            width(job, cut),
+            width(job, sizes),
             || next(&mut batches, job),
             |batch| {
-                let text = BatchText::of_readable(&batch, job.max_record)?;
-                Ok((work(&text, batch.first), batch.bytes))
+                let mut text = BatchText::of_readable(&batch, job.max_record)?;
+                if !columns.is_empty() {
+                    text.place_columns(&columns, self.names.len());
+                }
+                Ok((work(&text, batch.first)?, batch.bytes))
             },
-            |(part, bytes)| each(part, bytes),
+            each,
         )
     }
 
-    fn is_all_readable(&self) -> bool {
-        let schema = self.source.schema();
-        schema.fields().iter().all(|field| is_readable(schema, field.data_type()))
-    }
-
-    fn bind(&mut self, terms: &Terms<'_>, job: &Job<'_>) -> Result<Binding, TableError> {
-        let (binding, sizes) = bind(&self.source, terms, job)?;
-        (self.sizes, self.first) = (Some(sizes), terms.beside.first);
-        Ok(binding)
-    }
-
-    fn encode<T: Send>(
-        &mut self,
+    pub(crate) fn encode<T: Send>(
+        &self,
         extent: ReadExtent,
         leaf_key: &Prf,
         job: &Job<'_>,
         work: &(dyn Fn(ColumnBlock) -> Result<T, TableError> + Sync),
         each: &mut dyn FnMut(T) -> Result<(), TableError>,
     ) -> Result<(), TableError> {
-        let sizes = self.batch_sizes(job)?;
+        let sizes = ParquetHead::new(&self.source, job).batch_sizes()?;
         let leaf_key = extent.has_leaves().then_some(leaf_key);
         let mut batches = self.source.batches(sizes.batch_rows)?.counted_from(self.first);
         pipeline::run(

@@ -1,6 +1,5 @@
-//! Counts the tuples of Parquet files, and writes generalised ones.
+//! Writes a Parquet file with the labels that a search has chosen.
 
-use std::fs::File;
 use std::io::Write;
 use std::sync::Arc;
 
@@ -14,127 +13,9 @@ use medveil_deid_core::search::Recoding;
 use medveil_errors::phrase;
 use sha2::{Digest, Sha256};
 
-use super::file::{BatchReader, NumberedBatch, ParquetSink, ParquetSource, schema};
-use super::record::TypedColumn;
-use super::run::{next, width};
-use super::{text, values};
-use crate::block::TextRows;
-use crate::recode::{
-    CodedBlock, Counted, Recoded, RoleIndices, Roles, TupleCollector, encode, is_suppressed, labels,
-};
-use crate::survey::{Sought, Survey, SurveyPart};
-use crate::watch::{Hidden, IdentifierWatch, hidden_in};
-
-/// Surveys a Parquet file as it stands, and looks for identifiers in the watched columns.
-///
-/// # Errors
-/// The first fault in source order, with its place. A value that its hierarchy does not have is a
-/// fault.
-pub(super) fn survey(
-    file: File,
-    sought: &Sought<'_>,
-    job: &Job<'_>,
-) -> Result<(Survey, Vec<Hidden>), TableError> {
-    let source = ParquetSource::open(file)?;
-    let names = source.names()?;
-    let watched = names.iter().enumerate().filter(|(_, name)| (sought.watched)(name));
-    for (column, name) in watched {
-        // Nobody could look into it.
-        let of = source.schema().field(column).data_type();
-        if !values::is_readable(source.schema(), of) {
-            let trouble = Trouble::Type(text::name(of));
-            return Err(TableError::at_column(column + 1, name, trouble));
-        }
-    }
-    // Only the columns that are read are decoded, and they have other places among themselves.
-    let (parts, subject) = sought.places(&names)?;
-    let mut columns: Vec<usize> = parts.columns().chain(subject).collect();
-    columns.extend((0..names.len()).filter(|column| (sought.watched)(&names[*column])));
-    columns.sort_unstable();
-    columns.dedup();
-    let among: Vec<String> = columns.iter().map(|column| names[*column].clone()).collect();
-    let (focus, subject) = sought.places(&among)?;
-    let name = |c: usize| (columns[c] + 1, among[c].clone());
-    let mut survey = Survey::as_it_stands(&focus, sought, focus.columns().map(name).collect());
-    let mut watch = IdentifierWatch::new(&among, sought.watched);
-    let watched = watch.columns();
-    let cut = source.cut(0);
-    let mut batches = source.batches_of(&columns, cut.batch_rows)?;
-    pipeline::run(
-        width(job, cut),
-        || next(&mut batches, job),
-        |batch| {
-            let text = BatchTexts::new(&batch, job.max_record, |_| true)?;
-            let hidden = hidden_in(&text, &watched);
-            let row = |r: usize| batch.first + 1 + r as u64;
-            Ok((SurveyPart::as_it_stands(&focus, subject, &text, row), hidden, batch.bytes))
-        },
-        |(part, hidden, bytes)| {
-            (job.progress)(bytes);
-            watch.absorb(hidden);
-            survey.absorb(part)
-        },
-    )?;
-    Ok((survey.finish(), watch.finish()))
-}
-
-/// Turns a survey into the tuples of `roles`, and counts the population.
-pub(super) fn count(
-    survey: &Survey,
-    population: Option<File>,
-    roles: &Roles,
-    job: &Job<'_>,
-) -> Result<Counted, TableError> {
-    let mut collector = TupleCollector::new(survey, roles)?;
-    if let Some(population) = population {
-        let counted = ParquetSource::open(population).and_then(|source| {
-            each_batch(&source, &roles.of_population(), job, |block| {
-                collector.absorb_population(block);
-                Ok(())
-            })
-        });
-        counted.map_err(TableError::of_population)?;
-    }
-    Ok(collector.finish())
-}
-
-fn each_batch(
-    source: &ParquetSource,
-    roles: &Roles,
-    job: &Job<'_>,
-    mut sink: impl FnMut(&CodedBlock) -> Result<(), TableError>,
-) -> Result<(), TableError> {
-    let names = source.names()?;
-    let wanted = roles.places(&names)?;
-    // Only the columns with a role are decoded, so their indices differ from those in the file.
-    let parts = wanted.quasi_identifiers.iter().chain(&wanted.sensitive).chain(&wanted.subject);
-    let mut columns: Vec<usize> = parts.copied().collect();
-    columns.sort_unstable();
-    columns.dedup();
-    let among: Vec<String> = columns.iter().map(|column| names[*column].clone()).collect();
-    let counted = Roles { dropped: Vec::new(), ..roles.clone() };
-    let places = counted.places(&among)?;
-    let cut = source.cut(0);
-    let mut batches: BatchReader = source.batches_of(&columns, cut.batch_rows)?;
-    pipeline::run(
-        width(job, cut),
-        || next(&mut batches, job),
-        |batch| {
-            let text = BatchTexts::new(&batch, job.max_record, |_| true)?;
-            let encoded = encode(roles, &places, &text, batch.first + 1).map_err(|mut error| {
-                if let Some((number, _)) = &mut error.place.column {
-                    *number = columns[*number - 1] + 1;
-                }
-                error
-            })?;
-            Ok((encoded, batch.bytes))
-        },
-        |(block, bytes)| {
-            (job.progress)(bytes);
-            sink(&block)
-        },
-    )
-}
+use super::batch::{BatchText, next, width};
+use super::file::{NumberedBatch, ParquetSink, ParquetSource, schema};
+use crate::recode::{CodedBlock, Recoded, RoleIndices, Roles, encode, is_suppressed, labels};
 
 /// Writes a generalised Parquet file. The quasi-identifiers become text by `recoding`, dropped
 /// columns are left out, and all others leave unchanged.
@@ -142,14 +23,13 @@ fn each_batch(
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
 /// must throw it away.
-pub(super) fn recode(
-    file: File,
+pub(crate) fn recode(
+    source: &ParquetSource,
     output: &mut (dyn Write + Send),
     roles: &Roles,
     recoding: &Recoding,
     job: &Job<'_>,
 ) -> Result<Recoded, TableError> {
-    let source = ParquetSource::open(file)?;
     let places = roles.places(&source.names()?)?;
     let released = released_schema(source.schema(), &places);
     let cut = source.cut(0);
@@ -163,7 +43,7 @@ pub(super) fn recode(
         || next(&mut batches, job),
         |batch| {
             let text =
-                BatchTexts::new(&batch, job.max_record, |column| plays_a_part(&places, column))?;
+                BatchText::of_some(&batch, job.max_record, |column| plays_a_part(&places, column))?;
             let encoded = encode(roles, &places, &text, batch.first + 1)?;
             let (columns, suppressed) = new_columns(&encoded, recoding, batch.records.num_rows());
             let records = replace(&batch, &columns, &places, &released)?;
@@ -234,40 +114,6 @@ fn replace(
             )),
         )
     })
-}
-
-/// The text of the columns that are read from a batch.
-struct BatchTexts {
-    columns: Vec<Option<TypedColumn>>,
-    rows: usize,
-}
-
-impl BatchTexts {
-    fn new(
-        batch: &NumberedBatch,
-        max_record: usize,
-        wanted: impl Fn(usize) -> bool,
-    ) -> Result<BatchTexts, TableError> {
-        let table = batch.records.schema_ref();
-        let column =
-            |(c, array)| wanted(c).then(|| TypedColumn::in_table(table, array)).transpose();
-        let columns: Result<Vec<_>, _> =
-            batch.records.columns().iter().enumerate().map(column).collect();
-        let columns = columns.map_err(|_| {
-            TableError::at_row(batch.first + 1, Trouble::TooLong { limit: max_record })
-        })?;
-        Ok(BatchTexts { columns, rows: batch.records.num_rows() })
-    }
-}
-
-impl TextRows for BatchTexts {
-    fn rows(&self) -> usize {
-        self.rows
-    }
-
-    fn text(&self, row: usize, column: usize) -> &str {
-        self.columns[column].as_ref().map_or("", |column| column.text(row))
-    }
 }
 
 /// A writer that hashes the bytes that pass through it.

@@ -25,7 +25,7 @@ use super::{text, values};
 use crate::copy::copy;
 
 /// The canonical bytes of a schema.
-pub(super) fn header(schema: &Schema) -> Vec<u8> {
+pub(crate) fn header(schema: &Schema) -> Vec<u8> {
     let mut out = Vec::new();
     for field in schema.fields() {
         cell(&mut out, |out| out.extend_from_slice(field.name().as_bytes()));

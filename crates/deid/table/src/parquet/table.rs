@@ -1,7 +1,6 @@
 //! A table that is read by value, from one Parquet file or several.
 //!
-//! Every operation of a [`TableFormat`](crate::TableFormat) takes one file. So a table hands out
-//! [handles](Handle).
+//! A [`TableInput`](crate::TableInput) is one file. So a table hands out [handles](Handle).
 
 use std::fmt;
 use std::fs::File;
@@ -61,7 +60,7 @@ impl ParquetTable {
         Ok(ParquetTable::build(self.0.parts.clone(), Some(zone), self.0.is_release))
     }
 
-    /// The input for an operation of [`Parquet`](crate::Parquet), valid while the table lives.
+    /// The file for a [`TableInput`](crate::TableInput), valid while the table lives.
     pub fn open(&self) -> io::Result<File> {
         self.0.handle.file(&self.0)
     }

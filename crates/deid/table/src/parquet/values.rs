@@ -32,7 +32,7 @@ const MARK: &str = "medveil:by-value";
 pub struct ColumnTypes(Option<SchemaRef>);
 
 impl ColumnTypes {
-    pub(super) fn of(schema: &SchemaRef) -> ColumnTypes {
+    pub(crate) fn of(schema: &SchemaRef) -> ColumnTypes {
         ColumnTypes(is_by_value(schema).then(|| Arc::clone(schema)))
     }
 

@@ -9,7 +9,7 @@ use medveil_deid_core::plan::{Plan, builtin};
 use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_table::csv::write_field;
 use medveil_table::{
-    Attributes, Csv, Dialect, Hidden, Hints, Job, Sought, TableError, TableFormat, TableOutcome,
+    Attributes, Codec, Dialect, Hidden, Hints, Job, Sought, TableError, TableOutcome,
 };
 
 use crate::one_table::{file, release};
@@ -27,7 +27,7 @@ fn with_job<T>(run: impl FnOnce(&Job<'_>) -> T) -> T {
 
 fn deid(csv: &str, plan: &Plan) -> (String, TableOutcome) {
     let study = Study::new(&MasterKey::from_bytes([3; 32]), "s", Suite::International, None);
-    let (out, outcome) = with_job(|job| release(&Csv, csv, plan, &study, job)).unwrap();
+    let (out, outcome) = with_job(|job| release(Codec::Csv, csv, plan, &study, job)).unwrap();
     (String::from_utf8(out).unwrap(), outcome)
 }
 
@@ -54,7 +54,7 @@ fn column(csv: &str, n: usize) -> Vec<&str> {
 fn kind(name: &str, cells: &[&str]) -> Option<Kind> {
     let csv =
         format!("{name},x\n{}", cells.iter().map(|cell| format!("{cell},1\n")).collect::<String>());
-    with_job(|job| Csv.kinds(file(csv), &|_| true, job)).unwrap().remove(0).kind
+    with_job(|job| medveil_table::kinds(Codec::Csv.input(file(csv)), job)).unwrap().remove(0).kind
 }
 
 #[test]
@@ -98,7 +98,9 @@ fn one_diagnosis_in_many_spellings_is_one_value() {
             sensitive: &["dx".to_owned()],
             subject: None,
         };
-        let (_, found) = with_job(|job| Csv.measure(file(&csv), &attributes, job)).unwrap();
+        let (_, found) =
+            with_job(|job| medveil_table::measure(Codec::Csv.input(file(&csv)), &attributes, job))
+                .unwrap();
         let searched = deid(&csv, &plan(&privacy("entropy-l=1.5"), &[])).1.search.unwrap();
         (found.after.unwrap().distinct_l[0].min, searched.found().is_some())
     };
@@ -152,13 +154,16 @@ fn identifiers_are_recognised_with_what_stands_around_them() {
 fn survey(csv: &str, known: &str, subject: Option<&str>) -> Result<Vec<Hidden>, TableError> {
     let known = [(known.to_owned(), None)];
     let sought = Sought { quasi_identifiers: &known, sensitive: &[], subject, watched: &|_| true };
-    with_job(|job| Csv.survey(file(csv), &sought, job)).map(|(_, hidden)| hidden)
+    with_job(|job| medveil_table::survey(Codec::Csv.input(file(csv)), &sought, job))
+        .map(|(_, hidden)| hidden)
 }
 
 #[test]
 fn patients_whose_numbers_were_rounded_are_not_counted_as_one() {
     let rounded = "id,sex\n2.02401E+13,M\n2.02401E+13,F\n";
-    let refused = with_job(|job| Csv.refuse_rounded(file(rounded), "id", job)).unwrap_err();
+    let refused =
+        with_job(|job| medveil_table::refuse_rounded(Codec::Csv.input(file(rounded)), "id", job))
+            .unwrap_err();
     assert!(
         refused.to_string().starts_with("column 1 `id`: a spreadsheet has rounded"),
         "{refused}"
@@ -172,7 +177,7 @@ fn patients_whose_numbers_were_rounded_are_not_counted_as_one() {
             format!("{},F\n", 20_240_100 + i)
         };
     }
-    with_job(|job| Csv.refuse_rounded(file(&csv), "id", job)).unwrap();
+    with_job(|job| medveil_table::refuse_rounded(Codec::Csv.input(file(&csv)), "id", job)).unwrap();
     let refused = survey(&csv, "sex", Some("id")).unwrap_err();
     assert!(
         refused.to_string().starts_with("row 5502, column 1 `id`: a spreadsheet has rounded"),

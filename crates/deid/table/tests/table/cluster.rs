@@ -9,8 +9,8 @@ use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::merkle::Hash;
 use medveil_schema::Cells;
 use medveil_table::{
-    Answers, Cluster, Job, Parquet, ParquetTable, Partition, Protection, Round, Spread,
-    TableContext, TableError, TableFormat, Terms,
+    Answers, Cluster, Codec, Job, ParquetTable, Partition, Protection, Round, Spread, TableContext,
+    TableError, Terms,
 };
 
 use crate::one_table::{file, keys};
@@ -57,11 +57,17 @@ fn with_terms<T>(precedent: Precedent, run: impl FnOnce(&Terms<'_>, &Job<'_>) ->
 }
 
 /// The roots of input and output, and the assessment. Only the driver is told the precedent.
-fn release(format: &dyn TableFormat, precedent: Precedent) -> (Hash, Hash, Assessment) {
+fn release(cluster: Option<&Spread>, precedent: Precedent) -> (Hash, Hash, Assessment) {
     let table = ParquetTable::of_file(file(patients(0..100))).unwrap();
-    let (input, mut output) = (table.open().unwrap(), Vec::<u8>::new());
+    let (input, mut output) = (Codec::Parquet.input(table.open().unwrap()), Vec::<u8>::new());
     let outcome = with_terms(precedent, |terms, job| {
-        format.deidentify(input, 0, &mut output, terms, Protection::default(), job).unwrap()
+        let protection = Protection::default();
+        match cluster {
+            Some(cluster) => cluster.release(input, terms, protection, job).unwrap(),
+            None => {
+                medveil_table::release(input, 0, Some(&mut output), terms, protection, job).unwrap()
+            }
+        }
     });
     (outcome.input.root, outcome.output.root, outcome.assessment)
 }
@@ -69,15 +75,15 @@ fn release(format: &dyn TableFormat, precedent: Precedent) -> (Hash, Hash, Asses
 #[test]
 fn a_cluster_without_an_exchange_gives_the_roots_of_one_file() {
     let cluster = Spread(Arc::new(Halves::default()));
-    assert_eq!(release(&cluster, Precedent::default()), release(&Parquet, Precedent::default()));
+    assert_eq!(release(Some(&cluster), Precedent::default()), release(None, Precedent::default()));
 }
 
 #[test]
 fn a_study_keeps_its_noise_on_a_cluster() {
     let by_header = Precedent { noise_by_header: true, ..Precedent::default() };
-    let (_, root, _) = release(&Spread(Arc::new(Halves::default())), by_header);
-    assert_eq!(root, release(&Parquet, by_header).1);
-    assert_ne!(root, release(&Parquet, Precedent::default()).1);
+    let (_, root, _) = release(Some(&Spread(Arc::new(Halves::default()))), by_header);
+    assert_eq!(root, release(None, by_header).1);
+    assert_ne!(root, release(None, Precedent::default()).1);
 }
 
 #[test]
@@ -89,4 +95,14 @@ fn the_driver_reads_the_cells_of_all_partitions_in_order() {
     };
     with_job(1, 64 << 20, |job| cluster.cells(file(patients(0..10)), &mut read, job).unwrap());
     assert_eq!(ids, Vec::from_iter((0..100).map(|number| format!("P{number:06}"))));
+}
+
+#[test]
+fn a_pass_on_one_machine_refuses_the_head_of_a_cluster() {
+    let head = || Codec::Parquet.input(file(patients(0..50))).head_of_cluster();
+    with_job(1, 64 << 20, |job| {
+        assert_eq!(medveil_table::names(head(), job).unwrap(), ["patient_id", "glucose"]);
+        let error = medveil_table::distinct(head(), &|_| true, 100, job).unwrap_err();
+        assert!(error.to_string().contains("needs the table on a single machine"), "{error}");
+    });
 }

@@ -12,7 +12,7 @@ use medveil_deid_core::assess::{Breach, check};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::search::SearchResult;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{Csv, Hints, Job, Parquet, TableError, TableOutcome, Trouble};
+use medveil_table::{Codec, Hints, Job, TableError, TableOutcome, Trouble};
 use parquet::arrow::ArrowWriter;
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use proptest::prelude::*;
@@ -42,7 +42,8 @@ fn with_job<T>(threads: usize, memory: usize, run: impl FnOnce(&Job<'_>) -> T) -
 }
 
 fn deid_in(csv: &str, plan: &Plan, threads: usize) -> Result<(String, TableOutcome), TableError> {
-    let (out, outcome) = with_job(threads, 1 << 20, |job| release(&Csv, csv, plan, &study(), job))?;
+    let (out, outcome) =
+        with_job(threads, 1 << 20, |job| release(Codec::Csv, csv, plan, &study(), job))?;
     Ok((String::from_utf8(out).unwrap(), outcome))
 }
 
@@ -328,7 +329,7 @@ fn parquet_is_generalised_to_the_same_levels_and_becomes_text_only_where_it_must
     ));
     let (from_csv, expected) = deid(&csv, &plan);
     let (out, outcome) =
-        with_job(2, 1 << 24, |job| release(&Parquet, bytes, &plan, &study(), job)).unwrap();
+        with_job(2, 1 << 24, |job| release(Codec::Parquet, bytes, &plan, &study(), job)).unwrap();
     assert_eq!(outcome.search, expected.search);
     assert!(outcome.search.as_ref().and_then(SearchResult::found).unwrap().columns[0].level > 0);
     let reader = ParquetRecordBatchReaderBuilder::try_new(file(&out)).unwrap().build().unwrap();

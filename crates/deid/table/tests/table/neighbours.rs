@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{Csv, Hints, Job};
+use medveil_table::{Codec, Hints, Job};
 
 use crate::one_table::release;
 
@@ -47,7 +47,7 @@ fn deidentify(records: &[&str]) -> (Vec<String>, String) {
     };
     let plan = Plan::from_toml(PLAN).unwrap();
     let text = format!("patient,seen,age,code,glucose\n{}\n", records.join("\n"));
-    let (out, outcome) = release(&Csv, text, &plan, &study, &job).unwrap();
+    let (out, outcome) = release(Codec::Csv, text, &plan, &study, &job).unwrap();
     let counts: Vec<_> = outcome.columns.iter().map(|(_, counts)| *counts).collect();
     let out = String::from_utf8(out).unwrap();
     (out.lines().skip(1).map(str::to_owned).collect(), format!("{counts:?}"))

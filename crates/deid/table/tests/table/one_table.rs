@@ -6,12 +6,12 @@ use std::io::{Seek, Write};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::Study;
 use medveil_table::{
-    FileKeys, Job, Protection, TableContext, TableError, TableFormat, TableOutcome, Terms,
+    Codec, FileKeys, Job, Protection, TableContext, TableError, TableOutcome, Terms,
 };
 
 /// Searches if the plan asks for that, and returns the released bytes.
 pub fn release(
-    format: &dyn TableFormat,
+    codec: Codec,
     input: impl AsRef<[u8]>,
     plan: &Plan,
     study: &Study,
@@ -19,11 +19,11 @@ pub fn release(
 ) -> Result<(Vec<u8>, TableOutcome), TableError> {
     let input = input.as_ref();
     let terms = Terms { plan, study, keys: &keys(study), beside: TableContext::default() };
-    let generalisation = format.search(file(input), &terms, None, job)?;
+    let generalisation = medveil_table::search(codec.input(file(input)), &terms, None, job)?;
     let protection = Protection { generalisation, ties: None };
     let mut out = Vec::new();
-    let outcome =
-        format.deidentify(file(input), input.len() as u64, &mut out, &terms, protection, job)?;
+    let (size, input) = (input.len() as u64, codec.input(file(input)));
+    let outcome = medveil_table::release(input, size, Some(&mut out), &terms, protection, job)?;
     Ok((out, outcome))
 }
 

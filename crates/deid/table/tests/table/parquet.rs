@@ -14,9 +14,7 @@ use medveil_deid_core::detect::Options;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{
-    Csv, Hints, Job, Parquet, TableError, TableFormat, TableOutcome, Trouble, Written,
-};
+use medveil_table::{Codec, Hints, Job, TableError, TableOutcome, Trouble, Written};
 use parquet::arrow::ArrowWriter;
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use parquet::basic::Compression;
@@ -98,7 +96,7 @@ fn deid_in(
     threads: usize,
     memory: usize,
 ) -> Result<(Vec<u8>, TableOutcome), TableError> {
-    with_job(threads, memory, |job| release(&Parquet, bytes, plan, &study(), job))
+    with_job(threads, memory, |job| release(Codec::Parquet, bytes, plan, &study(), job))
 }
 
 fn deid(bytes: &[u8], plan: &Plan) -> Result<(Vec<u8>, TableOutcome), TableError> {
@@ -303,7 +301,8 @@ fn a_parquet_table_and_its_csv_twin_become_the_same_table() {
         csv += &(all.iter().map(cell).collect::<Vec<_>>().join(",") + "\n");
     }
     let (out, from_csv) =
-        with_job(2, 1 << 26, |job| release(&Csv, csv, &visits_plan(), &study(), job)).unwrap();
+        with_job(2, 1 << 26, |job| release(Codec::Csv, csv, &visits_plan(), &study(), job))
+            .unwrap();
     let (output, from_parquet) = deid(&parquet(columns), &visits_plan()).unwrap();
 
     let after = read(&output);
@@ -336,7 +335,13 @@ fn both_roots_are_those_of_the_files_as_anybody_reads_them() {
     let keys = keys(&study);
     let hash = |bytes: &[u8], key| {
         with_job(2, 1 << 26, |job| {
-            Parquet.hash(file(bytes), Written::Source("parquet"), key, study.suite(), job)
+            medveil_table::hash(
+                Codec::Parquet.input(file(bytes)),
+                Written::Source("parquet"),
+                key,
+                study.suite(),
+                job,
+            )
         })
         .map(Option::unwrap)
     };
@@ -614,7 +619,11 @@ fn a_damaged_file_is_refused_or_read_but_never_ends_the_program() {
 #[test]
 fn a_scan_finds_the_same_kinds_by_the_values() {
     let (format, findings) = with_job(2, 1 << 26, |job| {
-        Parquet.scan(file(parquet(visits(9000))), Options::default(), job)
+        medveil_table::scan(
+            Codec::Parquet.input(file(parquet(visits(9000)))),
+            Options::default(),
+            job,
+        )
     })
     .unwrap();
     assert_eq!(format, "parquet (snappy)");

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::plan::{RecordOrder, builtin};
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{Csv, Hints, Job};
+use medveil_table::{Codec, Hints, Job};
 
 use crate::one_table;
 
@@ -24,7 +24,7 @@ fn release(year: u64, csv: &str) -> Vec<Vec<String>> {
     let mut plan = builtin::find("hipaa-safe-harbor").unwrap().plan();
     // The tests find records by their places, so the order must stay.
     plan.head.order = Some(RecordOrder::Source);
-    let (out, _) = one_table::release(&Csv, csv, &plan, &study, &job).unwrap();
+    let (out, _) = one_table::release(Codec::Csv, csv, &plan, &study, &job).unwrap();
     let text = String::from_utf8(out).unwrap();
     text.lines().map(|line| line.split(',').map(str::to_owned).collect()).collect()
 }

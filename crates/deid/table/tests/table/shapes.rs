@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{MasterKey, Study, Suite};
-use medveil_table::{Csv, Hints, Job, TableOutcome};
+use medveil_table::{Codec, Hints, Job, TableOutcome};
 
 use crate::one_table;
 
@@ -45,7 +45,7 @@ fn release_by(
             cancelled: &AtomicBool::new(false),
             progress: &|_| {},
         };
-        let done = one_table::release(&Csv, text, &plan, &study, &job)
+        let done = one_table::release(Codec::Csv, text, &plan, &study, &job)
             .map(|(out, outcome)| (String::from_utf8(out).unwrap(), outcome))
             .map_err(|error| error.to_string());
         if let Some(first) = &found {

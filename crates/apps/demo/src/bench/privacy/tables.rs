@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::utility::Column;
 use medveil_steward::failure::Failure;
-use medveil_table::{Csv, Hints, Job, TableFormat as _};
+use medveil_table::{Codec, Filter, Hints, Job};
 
 /// The files of the hospital. The first is also released on its own.
 pub(super) const FILES: [&str; 5] =
@@ -50,8 +50,9 @@ pub(super) struct Table(BTreeMap<String, Column>);
 impl Table {
     pub(super) fn read(path: &Path) -> Result<Table, Failure> {
         let file = std::fs::File::open(path).map_err(Failure::unusable)?;
-        let columns = Csv.columns(file, &|_| true, 1, &job(&AtomicBool::new(false)));
-        Ok(Table(columns.map_err(Failure::unusable)?.into_iter().collect()))
+        let (input, rows) = (Codec::Csv.input(file), (1, &Filter::default()));
+        let columns = medveil_table::select(input, &|_| true, rows, &job(&AtomicBool::new(false)));
+        Ok(Table(columns.map_err(Failure::unusable)?.0.into_iter().collect()))
     }
 
     #[cfg(test)]

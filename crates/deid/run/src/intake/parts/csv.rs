@@ -10,7 +10,7 @@ use medveil_deid_core::job::Job;
 use medveil_errors::{Coded, message};
 use medveil_schema::Cells;
 use medveil_scratch::{Spool, Spooled};
-use medveil_table::{Csv, TableFormat};
+use medveil_table::Codec;
 
 use super::label;
 use super::names::PartPath;
@@ -66,13 +66,13 @@ pub(super) fn join(parts: &[InputFile], hints: Hints) -> io::Result<(Spooled, u8
 
 impl JoinedCsv {
     fn append(&mut self, part: &Source, job: &Job<'_>) -> Result<(), TableError> {
-        let findings = Csv.kinds(part.input()?, &|_| true, job)?;
-        let mut names: Vec<String> = findings.into_iter().map(|column| column.name).collect();
+        let mut names = medveil_table::names(part.open_table(Codec::Csv)?, job)?;
         let mut keys = PartPath::new(&part.name).keys;
         keys.retain(|(key, _)| !names.contains(key));
         names.extend(keys.iter().map(|(key, _)| key.clone()));
         if self.names.is_empty() {
-            let Hints { delimiter, .. } = Csv.release_hints(part.input()?, job)?;
+            let Hints { delimiter, .. } =
+                medveil_table::release_hints(part.open_table(Codec::Csv)?, job)?;
             (self.names, self.delimiter) = (names.clone(), delimiter.unwrap_or(b','));
             self.write(names.iter().map(String::as_str))?;
         }
@@ -88,7 +88,7 @@ impl JoinedCsv {
                     .try_for_each(|row| self.write(places.iter().map(|at| cell(row, *at))));
             }
         };
-        Csv.cells(part.input()?, &mut copy, job)?;
+        medveil_table::cells(part.open_table(Codec::Csv)?, &mut copy, job)?;
         Ok(written?)
     }
 

@@ -16,13 +16,13 @@
 //! | `release` | the released records; their risk and utility | one task |
 //! | `release` | the decisions | the driver, a partition at a time |
 //! | `released` | roots of written files; patients across tables | the driver; one task |
-//! | `format` | the search without a plan; the patients whom a rule drops | the driver |
+//! | `passes` | the search without a plan; the patients whom a rule drops | the driver |
 //!
 //! Each module has the driver's side and the tasks' side. `partition` dispatches to the latter.
 
 pub mod exchange;
-mod format;
 pub(crate) mod partition;
+mod passes;
 mod plan;
 mod release;
 mod released;
@@ -38,6 +38,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_errors::{io_error, message};
 
 use self::exchange::{Exchange, Step, Tasks};
+use crate::input::needs_one_machine;
 
 /// The machines that hold a table.
 pub trait Cluster: Debug + Send + Sync {
@@ -79,10 +80,8 @@ pub enum Round<'a> {
     Check,
 }
 
-/// A table on a cluster. The file that each operation gets holds its first 4,096 records or more,
-/// as Parquet. The cluster writes the release, so nothing goes to an operation's output.
-///
-/// Operations that no release needs are refused.
+/// A table on a cluster. The input that each pass gets holds its first 4,096 records or more, as
+/// Parquet. The cluster itself writes the release.
 #[derive(Debug)]
 pub struct Spread(pub Arc<dyn Cluster>);
 
@@ -92,7 +91,7 @@ impl Spread {
         match (self.0.exchange(), step.tasks) {
             (Some(exchange), _) => exchange.run(step, each),
             (None, Tasks::Partitions(round)) => self.0.ask(round, &step.command, each),
-            (None, Tasks::Merge(_)) => Err(unsupported()),
+            (None, Tasks::Merge(_)) => Err(needs_one_machine()),
         }
     }
 
@@ -135,13 +134,5 @@ fn incomplete() -> TableError {
         "run.cluster",
         "a message between the cluster's machines is missing or damaged",
         "集群节点之间的消息缺失或已损坏"
-    ))))
-}
-
-fn unsupported() -> TableError {
-    TableError::new(Trouble::Read(io_error(message!(
-        "run.cluster",
-        "this operation needs the table on a single machine",
-        "此操作仅支持单机上的表"
     ))))
 }

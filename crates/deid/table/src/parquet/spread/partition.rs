@@ -20,11 +20,12 @@ use super::exchange::{Executor, MessageTopic};
 use super::plan::{self, PlanCommand};
 use super::released::{self, ReleasedCommand};
 use super::schema::SchemaCommand;
-use super::{Answers, decode, encode, incomplete, unsupported};
+use super::{Answers, decode, encode, incomplete};
 use crate::ParquetTable;
+use crate::anonymize;
+use crate::input::{Codec, TableInput, needs_one_machine};
 use crate::local::Tightening;
-use crate::parquet::reader::ParquetReader;
-use crate::parquet::recode;
+
 use crate::recode::Roles;
 use crate::sample::sample;
 use crate::shared_facts::Terms;
@@ -129,7 +130,7 @@ impl Partition<'_> {
         let in_table = |error| task.in_table(error);
         match decode(command)? {
             TaskCommand::Sample(columns) => {
-                let samples = sample::<ParquetReader>(task.open()?, &columns, first, job);
+                let samples = sample(task.input()?, &columns, first, job);
                 encode(&samples.map_err(in_table)?)
             }
             TaskCommand::Records => task.content(),
@@ -158,7 +159,7 @@ impl Partition<'_> {
                     watched: &|name| watched.iter().any(|other| other == name),
                 };
                 let (survey, hidden) =
-                    recode::survey(task.open()?, &sought, job).map_err(in_table)?;
+                    anonymize::survey(task.input()?, &sought, job).map_err(in_table)?;
                 let hidden =
                     hidden.into_iter().map(|it| (it.name, it.kind.name().into(), it.cells));
                 encode::<PartitionSurvey>(&(survey.into_part(first), hidden.collect()))
@@ -168,7 +169,7 @@ impl Partition<'_> {
                 let sensitive = sensitive.into_iter().map(|name| (name, None)).collect();
                 let roles =
                     Roles { quasi_identifiers: known.collect(), sensitive, dropped, subject };
-                let done = recode::recode(task.open()?, output, &roles, &recoding, job);
+                let done = anonymize::recode(task.input()?, output, &roles, &recoding, job);
                 let done = done.map_err(in_table)?;
                 encode(&(done.rows, done.suppressed_rows))
             }
@@ -182,6 +183,10 @@ impl<'a> PartitionTask<'a> {
         Ok(self.table.open()?)
     }
 
+    pub(super) fn input(&self) -> Result<TableInput<'static>, TableError> {
+        Ok(Codec::Parquet.input(self.open()?))
+    }
+
     fn content(&self) -> Result<Vec<u8>, TableError> {
         let mut content = Vec::new();
         Spooled::of_file(self.file.try_clone()?).open().read_to_end(&mut content)?;
@@ -193,7 +198,7 @@ impl<'a> PartitionTask<'a> {
     }
 
     pub(super) fn executor(&self) -> Result<&'a dyn Executor, TableError> {
-        self.executor.ok_or_else(unsupported)
+        self.executor.ok_or_else(needs_one_machine)
     }
 
     /// Turns an error's row in the partition into its row in the table.

@@ -23,14 +23,14 @@ use super::exchange::{MessageTopic, ONE, READ, Step, Tasks};
 use super::partition::{PartitionTask, TaskCommand, TaskOutput};
 use super::release::ReleaseCommand;
 use super::{PartitionAnswers, Spread, decode, encode, incomplete, schema, shards};
-use crate::gather;
-use crate::gather::WantedFacts;
+use crate::bind::Binding;
+use crate::gather::{WantedFacts, gather, sample_visits};
 use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::local::{LocalRecoding, Observations, Tightening};
 use crate::parquet::file::ParquetSource;
 use crate::parquet::look::ParquetHead;
-use crate::parquet::reader::ParquetReader;
-use crate::parquet::run::{self, bind};
+use crate::pass::BoundTable;
+use crate::search::survey_release;
 use crate::shared_facts::{PortableFacts, SharedFacts, TableContext, Terms};
 use crate::summary::Grain;
 use crate::survey::{Survey, SurveyPart};
@@ -149,7 +149,7 @@ impl Spread {
     ) -> Result<Option<Generalisation>, TableError> {
         let (head, topic) =
             (ParquetSource::open(head)?, MessageTopic::Observed(terms.keys.noise.file()));
-        if generalise::focus(terms.plan, &bind(&head, terms, job)?.0).is_none() {
+        if generalise::focus(terms.plan, &bind(&head, terms, job)?).is_none() {
             return Ok(None);
         }
         let survey = ClusterPass::Survey.step(READ, &head, terms, job)?.answering(topic);
@@ -210,18 +210,16 @@ fn serve(
     alike: &SharedFacts,
     output: TaskOutput<'_>,
 ) -> Result<Vec<u8>, TableError> {
-    let (input, file, job) = (task.open()?, terms.beside.file, task.job);
+    let (input, file, job) = (task.input()?, terms.beside.file, task.job);
     match pass {
         ClusterPass::Gather(wanted) => {
             let mut found = SharedFacts::new(contributions(terms));
-            gather::gather::<ParquetReader>(input, terms, wanted, &mut found, job)?;
+            gather(input, terms, wanted, &mut found, job)?;
             encode(&found.facts())
         }
-        ClusterPass::Compare => {
-            encode(&gather::sample_visits::<ParquetReader>(input, terms, alike, job)?)
-        }
+        ClusterPass::Compare => encode(&sample_visits(input, terms, alike, job)?),
         ClusterPass::Observe => {
-            let mut observed = local::observe::<ParquetReader>(input, terms, job)?.into_memory()?;
+            let mut observed = local::observe(input, terms, job)?.into_memory()?;
             task.leave_out(&observed.take_left_out())?;
             if alike.shards > 1 {
                 shards::distribute(task, file, &observed, alike.shards)?;
@@ -230,11 +228,13 @@ fn serve(
             encode(&observed)
         }
         ClusterPass::Survey => {
-            let (_, _, survey) = run::survey(input, terms, job)?.ok_or_else(incomplete)?;
+            let mut table = BoundTable::open(input, terms, job)?;
+            let focus = generalise::focus(terms.plan, &table.binding).ok_or_else(incomplete)?;
+            let survey = survey_release(&mut table, terms, &focus, job)?;
             encode(&survey.into_part(0))
         }
         ClusterPass::Search => {
-            let (head, folder) = (ParquetSource::open(input)?, task.executor()?.folder());
+            let (head, folder) = (ParquetSource::open(input.file)?, task.executor()?.folder());
             let parts: PartitionAnswers<'_> = &|each| task.read(MessageTopic::Observed(file), each);
             let mut found = search(&head, terms, folder, parts, job)?;
             if let Some(found) = &mut found {
@@ -245,13 +245,19 @@ fn serve(
         }
         ClusterPass::Rehearse(mut release) => {
             release.receive_labels(task, file)?;
-            linking::rehearse::<ParquetReader>(input, terms, release.chosen.as_ref(), job)?;
+            linking::rehearse_chosen(input, terms, release.chosen.as_ref(), job)?;
             encode(&alike.linker().map(Linker::take_table).unwrap_or_default())
         }
         ClusterPass::Release(release) => release.serve(task, terms, output),
         ClusterPass::Total(release) => {
             let parts: PartitionAnswers<'_> = &|each| task.read(MessageTopic::Shares(file), each);
-            encode(&release.total(&ParquetSource::open(input)?, task.total, terms, parts, job)?)
+            encode(&release.total(
+                &ParquetSource::open(input.file)?,
+                task.total,
+                terms,
+                parts,
+                job,
+            )?)
         }
     }
 }
@@ -263,11 +269,20 @@ fn search(
     parts: PartitionAnswers<'_>,
     job: &Job<'_>,
 ) -> Result<Option<Generalisation>, TableError> {
-    let (binding, _) = bind(head, terms, job)?;
+    let binding = bind(head, terms, job)?;
     let focus = generalise::focus(terms.plan, &binding).ok_or_else(incomplete)?;
     let mut survey = Survey::new(&focus, &binding);
     parts(&mut |part| survey.absorb(decode::<SurveyPart>(part)?))?;
     Generalisation::search(terms, &binding, &focus, &survey.finish(), folder, job)
+}
+
+/// Applies the plan to the columns of the table that begins with `head`.
+pub(super) fn bind(
+    head: &ParquetSource,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+) -> Result<Binding, TableError> {
+    column_kinds::bind(&mut ParquetHead::new(head, job), terms, job)
 }
 
 pub(super) fn share_facts(task: &PartitionTask<'_>) -> Result<Vec<u8>, TableError> {

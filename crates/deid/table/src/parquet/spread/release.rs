@@ -20,22 +20,25 @@ use super::exchange::{MessageTopic, ONE, READ, Step, Tasks};
 use super::partition::{PartitionTask, TaskCommand, TaskOutput};
 use super::plan::ClusterPass;
 use super::released::{TreeAssembler, cutter};
-use super::{PartitionAnswers, Round, Spread, decode, encode, incomplete, shards, unsupported};
+use super::{PartitionAnswers, Round, Spread, decode, encode, incomplete, shards};
 use crate::account::ColumnAccount;
 use crate::bind::Binding;
 use crate::contributions::RecordCounter;
 use crate::copied_columns::CopiedStretches;
 use crate::generalise::{ChosenRecoding, Generalisation};
+use crate::input::needs_one_machine;
 use crate::linkage::{Tie, TieRecipe, patient_columns};
 use crate::outcome::{Protection, TableOutcome};
-use crate::parquet::batch;
+use crate::parquet::batch::{self, next, width};
 use crate::parquet::coded_rows::RowEncoder;
+use crate::parquet::description::receipt_format;
 use crate::parquet::encode::TypedBlock;
-use crate::parquet::file::{BatchSizes, ParquetSink, ParquetSource};
+use crate::parquet::file::{ParquetSink, ParquetSource};
+use crate::parquet::look::ParquetHead;
 use crate::parquet::order::lost;
 use crate::parquet::record::header;
-use crate::parquet::run::{self, bind, next, released_schema, spec, width};
-use crate::release::{BlockExecutor, BlockFigures};
+use crate::parquet::writer::{order, released_schema};
+use crate::release::executor::{BlockExecutor, BlockFigures, spec};
 use crate::shared_facts::{SharedFacts, Terms};
 use crate::{IN_PARTS, ParquetTable};
 
@@ -107,7 +110,7 @@ impl Spread {
         self.each(&step, |part| linker.add_table(part))
     }
 
-    pub(super) fn release(
+    pub(super) fn release_partitions(
         &self,
         head: File,
         terms: &Terms<'_>,
@@ -115,7 +118,7 @@ impl Spread {
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError> {
         if terms.plan.draws_codes() {
-            return Err(unsupported());
+            return Err(needs_one_machine());
         }
         // Partitions are read by value, even if the caller's head is a plain file.
         let table = ParquetTable::behind(&head)?.map_or_else(|| ParquetTable::of_file(head), Ok)?;
@@ -124,7 +127,7 @@ impl Spread {
         let (chosen, search) = generalisation.map(Generalisation::into_parts).unzip();
         let recipes = ties.map(|ties| ties.iter().map(|tie| tie.recipe.clone()).collect());
         let release = ReleaseCommand { chosen, ties: recipes };
-        let (binding, _) = release.bind(&head, terms, job)?;
+        let binding = release.bind(&head, terms, job)?;
         let schema = released_schema(head.schema(), &binding)?;
 
         let round = Round::Write { schema: &schema, shuffled: terms.plan.shuffles() };
@@ -157,7 +160,7 @@ impl Spread {
         let filters = binding.filters.iter().filter(|_| sums.released < records);
         Ok(TableOutcome {
             selecting_rules: filters.map(|filter| filter.rule).collect(),
-            format: run::receipt_format(IN_PARTS, &head),
+            format: receipt_format(IN_PARTS, &head),
             outcomes: sums.accounts.iter().map(|account| account.outcomes).collect(),
             screened: sums.accounts.iter().map(|account| account.screened).collect(),
             columns: binding.into_counted(&sums.accounts),
@@ -219,7 +222,7 @@ impl ReleaseCommand {
         self.receive_labels(task, file)?;
         let tie = |recipe: &TieRecipe| recipe.tie(task.executor?.key()?);
         let ties: Option<Vec<Tie>> = self.ties.iter().flatten().map(tie).collect();
-        let mut share = self.write(task, terms, &ties.ok_or_else(unsupported)?, output)?;
+        let mut share = self.write(task, terms, &ties.ok_or_else(needs_one_machine)?, output)?;
         if let Some(persons) = share.sums.persons.take_if(|_| task.executor.is_some()) {
             task.send(MessageTopic::Patients(file), Some(0), &persons.complete())?;
         }
@@ -239,7 +242,7 @@ impl ReleaseCommand {
         parts: PartitionAnswers<'_>,
         job: &Job<'_>,
     ) -> Result<MergedResults, TableError> {
-        let (binding, _) = self.bind(head, terms, job)?;
+        let binding = self.bind(head, terms, job)?;
         let (leaves, suite) = (&terms.keys.input_leaves, terms.study.suite());
         let mut input = TreeAssembler::new(&header(head.schema()), records, leaves, suite);
         let (mut assessor, mut sums) =
@@ -269,12 +272,12 @@ impl ReleaseCommand {
         source: &ParquetSource,
         terms: &Terms<'_>,
         job: &Job<'_>,
-    ) -> Result<(Binding, BatchSizes), TableError> {
-        let (mut binding, sizes) = bind(source, terms, job)?;
+    ) -> Result<Binding, TableError> {
+        let mut binding = super::plan::bind(source, terms, job)?;
         if let Some(chosen) = &self.chosen {
             chosen.mark(&mut binding);
         }
-        Ok((binding, sizes))
+        Ok(binding)
     }
 
     fn write(
@@ -285,13 +288,13 @@ impl ReleaseCommand {
         (output, ranks): TaskOutput<'_>,
     ) -> Result<PartitionResult, TableError> {
         let (source, job) = (ParquetSource::open(task.open()?)?, task.job);
-        let (binding, cut) = self.bind(&source, terms, job)?;
+        let binding = self.bind(&source, terms, job)?;
+        let cut = ParquetHead::new(&source, job).batch_sizes()?;
         let schema = released_schema(source.schema(), &binding)?;
-        let order =
-            terms.plan.shuffles().then(|| run::order(terms.keys, source.schema(), task.total));
+        let order = terms.plan.shuffles().then(|| order(terms.keys, source.schema(), task.total));
         let protection = (self.chosen.as_ref(), self.ties.is_some().then_some(ties));
         let (executor, mut assessor) =
-            BlockExecutor::new(terms, &binding, protection, spec(&binding, task.total), order);
+            BlockExecutor::new(terms, &binding, protection, task.total, order);
         let encoder = RowEncoder::without_dictionaries(&schema);
         let decoder = encoder.decoder();
         let mut input = cutter(task, source.rows, terms.study.suite());

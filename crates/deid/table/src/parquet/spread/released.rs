@@ -11,9 +11,9 @@ use medveil_deid_core::study::{Prf, Suite};
 use super::exchange::{MessageTopic, ONE, READ, Step, Tasks};
 use super::partition::{PartitionTask, TaskCommand};
 use super::{Round, Spread, decode, encode, incomplete};
+use crate::input::Codec;
 use crate::parquet::file::ParquetSource;
 use crate::parquet::parts;
-use crate::parquet::reader::ParquetReader;
 use crate::parquet::record::header;
 use crate::shared_facts::Terms;
 use crate::{ParquetDescription, ParquetPart, ParquetTable, linkage};
@@ -117,7 +117,11 @@ impl ReleasedCommand {
         let file = if self.by_value { table.open()? } else { task.file.try_clone()? };
         let (key, suite) = match self.wanted {
             ReleaseQuery::Patients(columns) => {
-                return encode(&linkage::patients::<ParquetReader>(file, &columns, task.job)?);
+                return encode(&linkage::read_patients(
+                    Codec::Parquet.input(file),
+                    &columns,
+                    task.job,
+                )?);
             }
             ReleaseQuery::Leaves(Some((key, suite))) => (Prf::new(suite, &key), suite),
             ReleaseQuery::Leaves(None) => {

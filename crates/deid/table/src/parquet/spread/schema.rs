@@ -14,7 +14,7 @@ use medveil_schema::{Cells, Identifiers, Index, Indexer, Profile, Schema, Table}
 use super::exchange::{Exchange, MessageTopic, ONE, READ, Step, Tasks};
 use super::partition::{PartitionTask, TaskCommand};
 use super::{Spread, encode, incomplete};
-use crate::{FoundRow, LinkedTable, Parquet, PatientRows, TableFormat};
+use crate::{FoundRow, LinkedTable, PatientRows};
 
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(super) enum SchemaCommand {
@@ -155,7 +155,7 @@ impl SchemaCommand {
     pub(super) fn serve(self, task: &PartitionTask<'_>) -> Result<Vec<u8>, TableError> {
         match self {
             SchemaCommand::Profile => {
-                let findings = Parquet.kinds(task.open()?, &|_| true, task.job)?;
+                let findings = crate::kinds(task.input()?, task.job)?;
                 let mut profile = Profile::new("", findings).starting_at(task.first, task.total);
                 cells(task, &mut |block| profile.add(block))?;
                 encode(&profile.into_part())
@@ -280,5 +280,5 @@ fn cells(
     task: &PartitionTask<'_>,
     each: &mut (dyn FnMut(&dyn Cells) + Send),
 ) -> Result<(), TableError> {
-    Parquet.cells(task.open()?, each, task.job).map_err(|error| task.in_table(error))
+    crate::cells(task.input()?, each, task.job).map_err(|error| task.in_table(error))
 }

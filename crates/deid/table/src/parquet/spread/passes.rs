@@ -1,58 +1,40 @@
-//! Implements [`TableFormat`] for a table on a cluster.
+//! The passes over a table that a cluster runs in place of this machine.
+//!
+//! Each takes the same arguments as the function of its name, and gives the same result.
 
-use std::fs::File;
-use std::io::Write;
 use std::path::Path;
 
-use medveil_deid_core::assess::Assessment;
-use medveil_deid_core::csv::dialect::Hints;
-use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::hierarchy::Hierarchy;
-use medveil_deid_core::job::{Job, Side};
+use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::search::Recoding;
-use medveil_deid_core::study::{Prf, Suite};
-use medveil_deid_core::{detect, utility};
 use medveil_schema::Cells;
 use medveil_scratch::Spooled;
 
 use super::exchange::{MessageTopic, READ, Step, Tasks};
 use super::partition::{NamedHierarchy, PartitionSurvey, TaskCommand};
 use super::plan::ClusterPass;
-use super::{Round, Spread, decode, incomplete, unsupported};
+use super::{Round, Spread, decode, incomplete};
 use crate::parquet::file::ParquetSource;
 use crate::parquet::recode;
 use crate::repeated::SampledVisits;
 use crate::{
-    Attributes, Column, ColumnSamples, Counted, Distinct, Filter, Generalisation, Hidden,
-    Observations, Parquet, ParquetTable, Protection, Recoded, Roles, SharedFacts, Sought, Survey,
-    TableContext, TableFormat, TableOutcome, TableSummary, Terms, WantedFacts, Written,
+    Codec, Column, ColumnSamples, Generalisation, Hidden, Observations, ParquetTable, Protection,
+    Recoded, Roles, SharedFacts, Sought, Survey, TableContext, TableInput, TableOutcome, Terms,
+    WantedFacts,
 };
 
-impl TableFormat for Spread {
-    fn name(&self) -> &'static str {
-        Parquet.name()
-    }
-
-    fn kinds(
+#[expect(clippy::missing_errors_doc, reason = "as on one machine, or a partition gave no answer")]
+impl Spread {
+    pub fn sample(
         &self,
-        head: File,
-        wanted: &dyn Fn(&str) -> bool,
-        job: &Job<'_>,
-    ) -> Result<Vec<ColumnFinding>, TableError> {
-        Parquet.kinds(head, wanted, job)
-    }
-
-    fn sample(
-        &self,
-        head: File,
+        TableInput { file: head, .. }: TableInput<'_>,
         columns: &[usize],
         job: &Job<'_>,
     ) -> Result<ColumnSamples, TableError> {
         if ParquetSource::open(head.try_clone()?)?.rows == self.0.records() {
-            return Parquet.sample(head, columns, job);
+            return crate::sample(Codec::Parquet.input(head), columns, 0, job);
         }
         let mut all = ColumnSamples::default();
         self.each(&Step::new(READ, &TaskCommand::Sample(columns.to_vec()))?, |part| {
@@ -62,39 +44,21 @@ impl TableFormat for Spread {
     }
 
     /// Every record passes through the driver, one partition at a time.
-    fn cells(
+    pub fn cells(
         &self,
-        _: File,
         each: &mut (dyn FnMut(&dyn Cells) + Send),
         job: &Job<'_>,
     ) -> Result<(), TableError> {
         self.run(&Step::new(READ, &TaskCommand::Records)?, &mut |answer| {
             let partition = Spooled::in_memory(answer);
             let table = ParquetTable::of_file(partition.handle()?)?;
-            Parquet.cells(table.open()?, each, job)
+            crate::cells(Codec::Parquet.input(table.open()?), each, job)
         })
     }
 
-    fn release_hints(&self, head: File, job: &Job<'_>) -> Result<Hints, TableError> {
-        Parquet.release_hints(head, job)
-    }
-
-    fn refuse_rounded(&self, head: File, subject: &str, job: &Job<'_>) -> Result<(), TableError> {
-        Parquet.refuse_rounded(head, subject, job)
-    }
-
-    fn look(
+    pub fn gather(
         &self,
-        head: File,
-        terms: &Terms<'_>,
-        job: &Job<'_>,
-    ) -> Result<TableSummary, TableError> {
-        Parquet.look(head, terms, job)
-    }
-
-    fn gather(
-        &self,
-        head: File,
+        TableInput { file: head, .. }: TableInput<'_>,
         terms: &Terms<'_>,
         wanted: WantedFacts,
         into: &mut SharedFacts,
@@ -105,9 +69,9 @@ impl TableFormat for Spread {
         self.each(&step.answering(MessageTopic::FoundFacts), |facts| into.learn(facts))
     }
 
-    fn compare(
+    pub fn compare(
         &self,
-        head: File,
+        TableInput { file: head, .. }: TableInput<'_>,
         terms: &Terms<'_>,
         changed: &[(String, String)],
         alike: &mut SharedFacts,
@@ -127,9 +91,9 @@ impl TableFormat for Spread {
     }
 
     /// With an exchange the result is empty, and `recode_locally` reads the observations.
-    fn observe(
+    pub fn observe(
         &self,
-        head: File,
+        TableInput { file: head, .. }: TableInput<'_>,
         terms: &Terms<'_>,
         job: &Job<'_>,
     ) -> Result<Observations, TableError> {
@@ -141,9 +105,9 @@ impl TableFormat for Spread {
         all.checked()
     }
 
-    fn rehearse(
+    pub fn rehearse(
         &self,
-        head: File,
+        TableInput { file: head, .. }: TableInput<'_>,
         terms: &Terms<'_>,
         generalisation: Option<&Generalisation>,
         job: &Job<'_>,
@@ -151,9 +115,9 @@ impl TableFormat for Spread {
         self.rehearse_release(head, terms, generalisation.map(|found| found.chosen.clone()), job)
     }
 
-    fn search(
+    pub fn search(
         &self,
-        head: File,
+        TableInput { file: head, .. }: TableInput<'_>,
         terms: &Terms<'_>,
         folder: Option<&Path>,
         job: &Job<'_>,
@@ -161,27 +125,25 @@ impl TableFormat for Spread {
         self.search_levels(head, terms, folder, job)
     }
 
-    fn deidentify(
+    pub fn release(
         &self,
-        head: File,
-        _: u64,
-        _: &mut (dyn Write + Send),
+        TableInput { file: head, .. }: TableInput<'_>,
         terms: &Terms<'_>,
         protection: Protection<'_>,
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError> {
-        self.release(head, terms, protection, job)
+        self.release_partitions(head, terms, protection, job)
     }
 
-    fn survey(
+    pub fn survey(
         &self,
-        head: File,
+        TableInput { file: head, .. }: TableInput<'_>,
         sought: &Sought<'_>,
         job: &Job<'_>,
     ) -> Result<(Survey, Vec<Hidden>), TableError> {
         let mut watched = ParquetSource::open(head.try_clone()?)?.names()?;
         watched.retain(|name| (sought.watched)(name));
-        let mut survey = recode::survey(head, sought, job)?.0.cleared();
+        let mut survey = crate::survey(Codec::Parquet.input(head), sought, job)?.0.cleared();
         let named = |columns: &[Column]| -> Vec<NamedHierarchy> {
             columns.iter().map(|(name, it)| (name.clone(), it.as_deref().cloned())).collect()
         };
@@ -207,24 +169,12 @@ impl TableFormat for Spread {
         Ok((survey.finish(), hidden))
     }
 
-    fn count(
-        &self,
-        survey: &Survey,
-        population: Option<File>,
-        roles: &Roles,
-        job: &Job<'_>,
-    ) -> Result<Counted, TableError> {
-        Parquet.count(survey, population, roles, job)
-    }
-
     /// The digest in the result is zero, because only the cluster sees the files.
-    fn recode(
+    pub fn recode(
         &self,
-        head: File,
-        _: &mut (dyn Write + Send),
+        TableInput { file: head, .. }: TableInput<'_>,
         roles: &Roles,
         recoding: &Recoding,
-        _: &Job<'_>,
     ) -> Result<Recoded, TableError> {
         let head = ParquetSource::open(head)?;
         let schema = recode::released_schema(head.schema(), &roles.places(&head.names()?)?);
@@ -247,78 +197,5 @@ impl TableFormat for Spread {
         )?;
         let format = String::new();
         Ok(Recoded { rows, suppressed_rows, empty_rows: 0, output_sha256: [0; 32], format })
-    }
-
-    fn scan(
-        &self,
-        _: File,
-        _: detect::Options,
-        _: &Job<'_>,
-    ) -> Result<(String, Vec<ColumnFinding>), TableError> {
-        Err(unsupported())
-    }
-
-    fn distinct(
-        &self,
-        _: File,
-        _: &dyn Fn(&str) -> bool,
-        _: usize,
-        _: &Job<'_>,
-    ) -> Result<Vec<Distinct>, TableError> {
-        Err(unsupported())
-    }
-
-    fn columns(
-        &self,
-        _: File,
-        _: &dyn Fn(&str) -> bool,
-        _: u64,
-        _: &Job<'_>,
-    ) -> Result<Vec<(String, utility::Column)>, TableError> {
-        Err(unsupported())
-    }
-
-    fn select(
-        &self,
-        _: File,
-        _: &dyn Fn(&str) -> bool,
-        _: &Filter<'_>,
-        _: &Job<'_>,
-    ) -> Result<Vec<(String, utility::Column)>, TableError> {
-        Err(unsupported())
-    }
-
-    fn measure(
-        &self,
-        _: File,
-        _: &Attributes<'_>,
-        _: &Job<'_>,
-    ) -> Result<(String, Assessment), TableError> {
-        Err(unsupported())
-    }
-
-    fn count_in(&self, _: File, _: &Assessment, _: &Job<'_>) -> Result<Assessment, TableError> {
-        Err(unsupported())
-    }
-
-    fn hash(
-        &self,
-        _: File,
-        _: Written<'_>,
-        _: &Prf,
-        _: Suite,
-        _: &Job<'_>,
-    ) -> Result<Option<Side>, TableError> {
-        Err(unsupported())
-    }
-
-    fn patients(
-        &self,
-        _: File,
-        _: &str,
-        _: &PatientColumns,
-        _: &Job<'_>,
-    ) -> Result<Option<Persons>, TableError> {
-        Err(unsupported())
     }
 }

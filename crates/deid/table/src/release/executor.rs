@@ -1,7 +1,7 @@
-//! The pass that releases a table, for every format.
+//! Transforms and measures the blocks of a released table, and adds up their figures.
 //!
-//! A format decodes blocks of records and encodes their results. All between is here. Spark's
-//! partitions use the same [`BlockExecutor`], and add up its figures in a form that can be merged.
+//! Spark's partitions use the same [`BlockExecutor`], and add up its figures in a form that can be
+//! merged.
 
 use std::io;
 use std::num::NonZeroUsize;
@@ -37,7 +37,12 @@ use crate::trial::sample_block;
 use crate::{assess, fingerprints, pass};
 
 /// The number of rows that feed the utility figures of a large table.
-pub(crate) const UTILITY_ROWS: u64 = 50_000;
+const UTILITY_ROWS: u64 = 50_000;
+
+/// Specifies the measurements for a table with about this number of records.
+pub(crate) fn spec(binding: &Binding, records: u64) -> Spec {
+    binding.spec((records / UTILITY_ROWS).max(1))
+}
 
 /// Applies a bound plan to blocks of records, on any thread.
 pub(crate) struct BlockExecutor<'a> {
@@ -50,13 +55,15 @@ pub(crate) struct BlockExecutor<'a> {
     spec: Spec,
     followed: Followed,
     /// `None` if the records keep their order.
-    pub(crate) order: Option<Order>,
+    order: Option<Order>,
 }
 
 /// What the release of one block adds to the receipt and the report.
 pub(crate) struct BlockFigures {
     pub(crate) leaves: Arc<[Hash]>,
     bytes: u64,
+    /// The number of records that leave.
+    released: u64,
     /// The ranks of the released records, if they change their order.
     pub(crate) ranks: Vec<u128>,
     pub(crate) accounts: Vec<ColumnAccount>,
@@ -80,6 +87,7 @@ pub(crate) struct BlockFigures {
 pub(crate) struct TableTotals<'a> {
     tree: Builder,
     records: u64,
+    pub(crate) released: u64,
     /// The size of the records in the input.
     pub(crate) bytes: u64,
     accounts: Vec<ColumnAccount>,
@@ -87,7 +95,8 @@ pub(crate) struct TableTotals<'a> {
     recorder: Option<(&'a Recorder, &'a str)>,
     refused: Vec<Option<(Refusal, u64)>>,
     copies: CopiedStretches,
-    assessor: Assessor,
+    /// `None` once it has finished.
+    assessor: Option<Assessor>,
     /// The assessor's classes, once a table is too large for a run that saves memory.
     waiting: Option<WaitingClasses>,
     scratch: Option<&'a Scratch<'a>>,
@@ -100,14 +109,15 @@ pub(crate) struct TableTotals<'a> {
 
 impl<'a> BlockExecutor<'a> {
     /// The executor, and the assessor that takes the [parts](BlockFigures::part) of its blocks.
-    /// `ties` is `None` if patients are not followed.
+    /// `ties` is `None` if patients are not followed. The table has about so many `records`.
     pub(crate) fn new(
         terms: &'a Terms<'a>,
         binding: &'a Binding,
         (chosen, ties): (Option<&'a ChosenRecoding>, Option<&'a [Tie]>),
-        spec: Spec,
+        records: u64,
         order: Option<Order>,
     ) -> (Self, Assessor) {
+        let spec = spec(binding, records);
         let assessor = Assessor::new(spec.clone());
         let follow = ties.and_then(|ties| PatientFollower::new(binding, ties));
         let followed = assessor.followed();
@@ -141,12 +151,13 @@ impl<'a> BlockExecutor<'a> {
         TableTotals {
             tree,
             records: 0,
+            released: 0,
             bytes: 0,
             accounts: vec![ColumnAccount::default(); columns],
             recorder: recorder.map(|recorder| (recorder, file)),
             refused: vec![None; columns],
             copies: CopiedStretches::default(),
-            assessor,
+            assessor: Some(assessor),
             waiting: None,
             scratch,
             persons: self.follow.as_ref().map(PatientFollower::persons),
@@ -245,6 +256,7 @@ impl<'a> BlockExecutor<'a> {
         BlockFigures {
             leaves: Arc::clone(&rows.leaves),
             bytes,
+            released: numbers(false).count() as u64,
             ranks: ranks.unwrap_or_default(),
             accounts,
             decisions: block.decisions(reasons, &is_corrected, &keys.noise),
@@ -269,7 +281,7 @@ impl TableTotals<'_> {
     /// records.
     pub(crate) fn release<Encoded: Send>(
         &mut self,
-        reader: &mut impl TableReader,
+        reader: &mut TableReader,
         (terms, job): (&Terms<'_>, &Job<'_>),
         process: impl Fn(ColumnBlock) -> Result<(Encoded, BlockFigures), TableError> + Sync,
         mut write: impl FnMut(Encoded, &[u128]) -> Result<(), TableError>,
@@ -294,6 +306,7 @@ impl TableTotals<'_> {
     fn add(&mut self, block: BlockFigures) -> Result<(), TableError> {
         self.tree.extend(&block.leaves);
         self.records += block.leaves.len() as u64;
+        self.released += block.released;
         self.bytes += block.bytes;
         self.accounts.iter_mut().zip(block.accounts).for_each(|(total, part)| *total += part);
         if let Some((recorder, file)) = self.recorder {
@@ -303,7 +316,9 @@ impl TableTotals<'_> {
             *first = first.or(next);
         }
         self.copies.append(block.copies);
-        self.assessor.absorb(block.part);
+        if let Some(assessor) = &mut self.assessor {
+            assessor.absorb(block.part);
+        }
         self.dropped.extend(block.dropped);
         self.followed += block.followed;
         self.left_out.extend(block.left_out);
@@ -313,24 +328,33 @@ impl TableTotals<'_> {
         self.persons.as_mut().zip(block.persons).map_or(Ok(()), |(all, part)| all.absorb(part))
     }
 
-    /// `bytes` is the size of the whole input. `finish` writes the records that still wait.
+    /// Completes the assessment, while `write` writes the records that still wait.
+    pub(crate) fn finish(
+        &mut self,
+        write: impl FnOnce() -> Result<Side, TableError>,
+        job: &Job<'_>,
+    ) -> Result<(Assessment, Side), TableError> {
+        // A large table first frees the assessor's samples, because its sorting needs the room.
+        let threads = if self.bytes > job.memory as u64 { NonZeroUsize::MIN } else { job.threads };
+        let assessor = self.assessor.take().expect("a table is finished once");
+        let waiting = self.waiting.take();
+        let assess = || match waiting {
+            Some(waiting) => waiting.finish(assessor).map_err(unwritable),
+            None => Ok(assessor.finish()),
+        };
+        let (assessment, output) = pipeline::join(threads, assess, write);
+        Ok((assessment?, output?))
+    }
+
+    /// `bytes` is the size of the whole input.
     pub(crate) fn into_outcome(
         self,
         (format, bytes): (String, u64),
-        finish: impl FnOnce() -> Result<Side, TableError>,
+        (assessment, output): (Assessment, Side),
         (binding, generalisation): (Binding, Option<Generalisation>),
-        job: &Job<'_>,
-    ) -> Result<TableOutcome, TableError> {
-        // A large table first frees the assessor's samples, because its sorting needs the room.
-        let threads = if self.bytes > job.memory as u64 { NonZeroUsize::MIN } else { job.threads };
-        let assess = || match self.waiting {
-            Some(waiting) => waiting.finish(self.assessor).map_err(unwritable),
-            None => Ok(self.assessor.finish()),
-        };
-        let (assessment, output) = pipeline::join(threads, assess, finish);
-        let (assessment, output) = (assessment?, output?);
+    ) -> TableOutcome {
         self.copies.report(&binding);
-        Ok(TableOutcome {
+        TableOutcome {
             format,
             patients: patient_columns(&binding),
             selecting_rules: binding.selecting_rules(),
@@ -347,7 +371,7 @@ impl TableTotals<'_> {
             search: generalisation.map(Generalisation::into_result),
             most_records: self.contributions.map(|contributions| contributions.most()),
             persons: self.persons.map(Persons::complete),
-        })
+        }
     }
 }
 
