@@ -184,6 +184,7 @@ fn release(key: &Path, study: &str, input: PathBuf, out: &Path) -> Result<Releas
         time: "",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     dataset::deidentify(&request, out, true, &job())
 }

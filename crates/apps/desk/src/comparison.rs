@@ -1,7 +1,7 @@
 //! One patient before and after, and the distributions of a table. The page shows patient data.
 //!
-//! A release is shuffled, so the patient is found by the pseudonym. A trial run lists the
-//! pseudonyms on request: the release itself is never made with such a list.
+//! A release is shuffled, so the patient is found by the pseudonym. A further run writes the
+//! files and lists the pseudonyms on request: the release itself is never made with such a list.
 
 use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 
@@ -15,7 +15,10 @@ use medveil_web::Look;
 
 use crate::{
     Desk, Visitor,
-    backend::library::{job, spawn},
+    backend::{
+        RunKind,
+        library::{job, spawn},
+    },
     distribution::Distribution,
     failure::FailurePage,
     job::{Job, PAGE_TIMEOUT},
@@ -33,8 +36,12 @@ pub(super) fn routes() -> Router<Desk> {
     Router::new().route("/data/{id}/compare", get(show))
 }
 
-/// The numbers of the first patients, each with its pseudonym.
-pub(crate) type Pseudonyms = Vec<(String, String)>;
+/// A copy of the release that is never handed over.
+pub(crate) struct WrittenCopy {
+    run: Run,
+    /// The first patients' numbers, each with its pseudonym.
+    pseudonyms: Vec<(String, String)>,
+}
 
 /// The most cells that are held for the distributions, and for one patient.
 const MAX_CELLS: usize = 400_000;
@@ -69,17 +76,16 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         (Some(Ok(output)), Some(found)) => (output, found),
         _ => return Ok(work.redirect("/plan")),
     };
-    let listing = run.pseudonyms.get_or_start(|| {
-        let setup = Setup { lists_pseudonyms: true, ..run.trial(&work) };
-        let progress = Arc::clone(&setup.input.progress);
-        Job::tracked(progress, pseudonyms(setup))
+    let writing = run.comparison.get_or_start(|| {
+        let setup = run.trial(&work);
+        Job::tracked(Arc::clone(&setup.input.progress), write_copy(setup))
     });
-    let Some(pseudonyms) = listing.outcome(PAGE_TIMEOUT).await else {
-        return Ok(visitor.wait(&work, title, &listing));
+    let Some(copy) = writing.outcome(PAGE_TIMEOUT).await else {
+        return Ok(visitor.wait(&work, title, &writing));
     };
-    // Without a list of pseudonyms, the rows are shown unpaired.
-    let (pseudonyms, number) = (pseudonyms.unwrap_or_default(), visitor.number("patient"));
-    let excerpts = excerpts(&run, &output, (table, source), pseudonyms.get(number)).await;
+    let copy = copy.map_err(|failed| visitor.failure(failed, Some(&work)))?;
+    let (pseudonyms, number) = (&copy.pseudonyms, visitor.number("patient"));
+    let excerpts = excerpts(&copy.run, &output, (table, source), pseudonyms.get(number)).await;
     let [before, after] = excerpts.map_err(|failed| visitor.failure(failed, Some(&work)))?;
     Ok(visitor.page(title).body(html! {
         (steps(look, &work, "/plan"))
@@ -129,17 +135,22 @@ fn tabs(look: &Look, scan: &Scan, current: usize, url: &str) -> Html {
 }
 
 /// Repeats the run with a crosswalk, and keeps its beginning.
-async fn pseudonyms(setup: Setup) -> Result<Pseudonyms, Failed> {
+async fn write_copy(setup: Setup) -> Result<WrittenCopy, Failed> {
     const MAX_BYTES: usize = 1 << 20;
-    let trial = Run::start(setup)?;
-    let output = trial.job.finished().await?;
+    let run = Run::start(Setup { kind: RunKind::WithPseudonyms, ..setup.clone() })?;
+    let Ok(output) = run.job.finished().await else {
+        // Some studies allow no such list. Their rows are shown unpaired.
+        let run = Run::start(Setup { kind: RunKind::Written, ..setup })?;
+        run.job.finished().await?;
+        return Ok(WrittenCopy { run, pseudonyms: Vec::new() });
+    };
     let bytes = &output.crosswalk[..output.crosswalk.len().min(MAX_BYTES)];
     let mut rows = parse(bytes, "csv");
     rows.truncate(rows.len().saturating_sub(usize::from(bytes.len() == MAX_BYTES)));
     let pair = |row: &Vec<String>| {
         Some((row.first()?.clone(), row.last().filter(|last| !last.is_empty())?.clone()))
     };
-    Ok(rows.iter().skip(1).filter_map(pair).collect())
+    Ok(WrittenCopy { run, pseudonyms: rows.iter().skip(1).filter_map(pair).collect() })
 }
 
 /// The column with the patient's own number. A table that is linked through visits has none.

@@ -169,12 +169,6 @@ impl Figures {
         variables.find(|variable| variable.source == path && variable.name == column)
     }
 
-    /// Whether the privacy models have changed a column.
-    pub(crate) fn is_recoded(&self, path: &str, column: &str) -> bool {
-        let search = self.file(path).and_then(|file| file.search.as_ref());
-        search.is_some_and(|all| all.columns.iter().any(|it| it.column == column && it.level > 0))
-    }
-
     /// What happened to a column, in one word.
     pub(crate) fn treatment(&self, path: &str, name: &str) -> Option<&str> {
         /// The reasons for which local recoding empties a column.

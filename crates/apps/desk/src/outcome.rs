@@ -123,20 +123,6 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Html
     ])
 }
 
-/// The totals of an estimate, in the places of the final ones.
-pub(crate) fn estimate(look: &Look, totals: Totals) -> Html {
-    let [risk, group] = [totals.stated_risk(), totals.smallest_class.map(parts::number)]
-        .map(|figure| figure.map_or_else(|| "–".to_owned(), |figure| format!("≈ {figure}")));
-    let found = totals.knowledge.map(|it| assumption(look, it)).unwrap_or_default();
-    let basis = look.say("from one value of each trait", "每项特征各取一个值估算");
-    let waiting = look.say("exact figures follow", "精确结果稍后显示");
-    parts::figures([
-        (look.say("Estimated risk", "风险估计值"), risk, html! { (found) }),
-        (look.say("Smallest group", "最小等价类"), group, html! { (basis) }),
-        (look.say("Records", "记录数"), "…".to_owned(), html! { (waiting) }),
-    ])
-}
-
 /// What a percentage of risk means. None is shown without this.
 pub(crate) fn assumption(look: &Look, knowledge: Text) -> String {
     let Text { en, zh } = knowledge;

@@ -1,7 +1,7 @@
 //! One de-identification of all inputs with one revision of the draft.
 //!
-//! The preview and the release are the same run: creating the release only verifies the output and
-//! offers it for download.
+//! The preview is a trial. If that has written its files, they are the release. Otherwise they are
+//! written when the steward asks for them, and must then have the figures of the preview.
 
 use std::{
     collections::BTreeMap,
@@ -11,14 +11,17 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use medveil_deid_core::{image_review::PendingImage, needs::UnmetNeed};
+use medveil_deid_core::{
+    assess::Measurement, delivery::DeliveryCounts, image_review::PendingImage, merkle::Hash,
+    needs::UnmetNeed,
+};
 use medveil_errors::{message, phrase};
 use medveil_words::Language;
 use zeroize::Zeroizing;
 
 use crate::{
-    backend::{self, Deid, Input, SETTINGS, TRIAL_CHOICES, library},
-    comparison::Pseudonyms,
+    backend::{self, Deid, Input, RunKind, SETTINGS, TRIAL_CHOICES, library},
+    comparison::WrittenCopy,
     curve::Point,
     draft::Draft,
     figures::{Figures, Totals},
@@ -33,7 +36,7 @@ use crate::{
         delivery::Differences,
     },
     tools::Failed,
-    trial::Effects,
+    trial::{Effects, Observed},
     withdrawals::Lookup,
     work::{Folder, Work},
 };
@@ -51,16 +54,27 @@ pub(crate) struct Run {
     pub(crate) release: OnceLock<Job<Vec<Item>>>,
     /// The results of the same plan with other values of k.
     pub(crate) curve: OnDemand<Vec<Point>>,
-    pub(crate) pseudonyms: OnDemand<Pseudonyms>,
+    pub(crate) comparison: OnDemand<WrittenCopy>,
     pub(crate) effects: OnDemand<Effects>,
     /// The need for which it was refused.
     pub(crate) unmet: Arc<OnceLock<UnmetNeed>>,
-    lookup: Arc<OnceLock<Lookup>>,
-    folder: Folder,
+    input: Input,
+    deid: Deid,
+}
+
+/// What a steward has approved, and the release must therefore repeat.
+#[derive(PartialEq)]
+pub(crate) struct Basis {
+    pub(crate) input_root: Hash,
+    pub(crate) counts: Option<DeliveryCounts>,
+    pub(crate) measurement: Measurement,
 }
 
 #[derive(Default)]
 pub(crate) struct Output {
+    pub(crate) is_written: bool,
+    pub(crate) basis: Option<Basis>,
+    pub(crate) observed: Observed,
     pub(crate) figures: Figures,
     pub(crate) removals: Vec<Removal>,
     pub(crate) differences: Option<Differences>,
@@ -84,32 +98,31 @@ pub(crate) struct Setup {
     pub(crate) stamp: u64,
     pub(crate) language: Language,
     pub(crate) previous: Option<Totals>,
-    pub(crate) lists_pseudonyms: bool,
+    pub(crate) kind: RunKind,
 }
 
 impl Run {
     pub(crate) fn start(setup: Setup) -> Result<Self, Failed> {
-        let Setup { revision, draft, plan, input, stamp, language, previous, lists_pseudonyms } =
-            setup;
+        let Setup { revision, draft, plan, input, stamp, language, previous, kind } = setup;
         let folder = Folder::new()?;
         let scope = IdScope { key: draft.key.clone(), study: draft.study(), stamp };
         // Uploads have no stamp, but each has a folder of its own.
         let mut occasion = DefaultHasher::new();
         (&input.base, stamp, &draft.withdrawn).hash(&mut occasion);
-        let lookup = Arc::default();
+
         let deid = Deid {
-            folder: folder.clone(),
+            folder,
             key: scope.key.clone(),
             study: scope.study.clone(),
             recipient: Some(draft.recipient.clone()).filter(|text| !text.is_empty()),
             purpose: Some(draft.purpose.clone()).filter(|text| !text.is_empty()),
             exports: draft.exports,
             earlier: draft.earlier.clone(),
-            lists_pseudonyms,
+            kind,
             language,
             unmet: Arc::default(),
             occasion: occasion.finish(),
-            lookup: Arc::clone(&lookup),
+            lookup: Arc::default(),
         };
         fs::create_dir(deid.path(SETTINGS))?;
         deid.write_setting(Deid::PLAN, &plan.text())?;
@@ -119,9 +132,9 @@ impl Run {
             deid.write_setting(Deid::SCHEMA, &draft.dictionary.to_toml())?;
         }
         let (progress, unmet) = (Arc::clone(&input.progress), Arc::clone(&deid.unmet));
-        let task = execute(input, deid, draft.images.clone(), scope.clone());
+        let task = execute(input.clone(), deid.clone(), draft.images.clone(), scope.clone());
         let (job, release) = (Arc::new(Job::tracked(progress, task)), OnceLock::new());
-        let (curve, pseudonyms) = (OnDemand::new(), OnDemand::new());
+
         Ok(Self {
             revision,
             draft,
@@ -131,12 +144,12 @@ impl Run {
             previous,
             job,
             release,
-            curve,
-            pseudonyms,
+            curve: OnDemand::new(),
+            comparison: OnDemand::new(),
             effects: OnDemand::new(),
             unmet,
-            lookup,
-            folder,
+            input,
+            deid,
         })
     }
 
@@ -150,7 +163,7 @@ impl Run {
             stamp: self.scope.stamp,
             language: self.language,
             previous: None,
-            lists_pseudonyms: false,
+            kind: RunKind::Trial,
         }
     }
 
@@ -158,9 +171,10 @@ impl Run {
     /// A draft stops that. So do new withdrawals, unless they have the steward's
     /// [`Lookup::confirmation`].
     pub(crate) fn approve(&self, studies: &Studies, confirmation: &str) {
-        let (lookup, confirmation) = (Arc::clone(&self.lookup), confirmation.to_owned());
+        let (lookup, confirmation) = (Arc::clone(&self.deid.lookup), confirmation.to_owned());
         let (studies, draft) = (studies.clone(), Arc::clone(&self.draft));
-        let (job, folder) = (Arc::clone(&self.job), self.folder.clone());
+        let (job, folder) = (Arc::clone(&self.job), self.deid.folder.clone());
+        let (input, deid) = (self.input.clone(), self.deid.clone());
         let (key, choices) = (folder.aside().join(&self.scope.key), self.path(TRIAL_CHOICES));
         self.release.get_or_init(|| {
             Job::start(async move {
@@ -175,6 +189,7 @@ impl Run {
                     return Err(Failed::coded(reason));
                 }
                 lookup.get().ok_or_else(Failed::stopped)?.check(&confirmation)?;
+                write_as_approved(input, deid, &*job.finished().await?).await?;
                 let written = folder.aside();
                 backend::verify(&folder.aside()).await?;
                 library::spawn(move |_| {
@@ -195,7 +210,7 @@ impl Run {
 
     /// Whom the withdrawals have found; nobody while the run has not searched.
     pub(crate) fn lookup(&self) -> &Lookup {
-        self.lookup.get().unwrap_or(Lookup::EMPTY)
+        self.deid.lookup.get().unwrap_or(Lookup::EMPTY)
     }
 
     pub(crate) fn is_delivered(&self) -> bool {
@@ -208,8 +223,26 @@ impl Run {
 
     /// A file or folder that the run writes.
     pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.folder.aside().join(name)
+        self.deid.path(name)
     }
+}
+
+/// Writes the release of a trial that has written none.
+async fn write_as_approved(input: Input, deid: Deid, trial: &Output) -> Result<(), Failed> {
+    if trial.is_written {
+        return Ok(());
+    }
+    let written = backend::deidentify(input, Deid { kind: RunKind::Written, ..deid }).await?;
+    let number = |output: &Output| output.differences.as_ref().map(|all| all.next.number);
+    if written.basis == trial.basis && number(&written) == number(trial) {
+        return Ok(());
+    }
+    Err(Failed::coded(message!(
+        "study.busy",
+        "the input has changed since the preview, or another run has made a delivery of this study \
+         meanwhile; create the release again, and check its figures",
+        "预览之后输入已改变，或其间另一次运行已生成本研究的交付；请重新生成发布包并核对其数据"
+    )))
 }
 
 /// Image ids depend on the key and the study. If those changed after a review, the decided images
@@ -227,10 +260,7 @@ async fn execute(
         deid.write_setting(Deid::IMAGES, &lines.concat())?;
         let output = backend::deidentify(input.clone(), deid.clone()).await?;
         if lines.len() == choices.len() {
-            return library::spawn(move |_| {
-                Ok(Output { differences: Differences::read(&deid), ..output })
-            })
-            .await;
+            return Ok(output);
         }
         let mut has_progressed = false;
         for image in &output.images {

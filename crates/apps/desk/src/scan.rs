@@ -22,8 +22,6 @@ pub(crate) struct Scan {
     pub(crate) unreadable: Vec<Loss>,
     /// The unpacked content, in the order of `tables`.
     pub(crate) sources: Vec<Source>,
-    /// The traits that a trial has read, for the next one.
-    pub(crate) traits: crate::trial::InputValues,
 }
 
 /// A file, a sheet, or all images together.

@@ -10,6 +10,7 @@ use std::{
 };
 
 use axum::response::{IntoResponse as _, Redirect, Response};
+use medveil_run::TrialCache;
 use medveil_run::sheet::Sheet;
 use medveil_run::temporary::PrivateFolder;
 use medveil_schema::Schema;
@@ -17,7 +18,7 @@ use medveil_words::Language;
 use serde_json::Value;
 
 use crate::{
-    backend::{self, Input, library},
+    backend::{self, Input, RunKind},
     dictionary::read_sheet,
     draft::Draft,
     figures::Totals,
@@ -30,7 +31,6 @@ use crate::{
     scan::Scan,
     study::Studies,
     tools::Failed,
-    trial::Estimate,
 };
 
 /// Files on their way to a release. Dropping it removes its private folder.
@@ -65,7 +65,7 @@ pub(super) struct State {
     /// What the last uploaded spreadsheet changed, with the revision that it led to.
     pub(super) imported: (usize, Vec<medveil_words::Words>),
     pub(super) run: Option<Arc<Run>>,
-    estimate: Option<Arc<Job<Estimate>>>,
+
     totals: Option<Totals>,
     /// The images that review pages have shown, by id.
     pub(super) shown_images: BTreeMap<String, ImageChoice>,
@@ -160,7 +160,7 @@ impl Work {
             let replaced = std::mem::replace(&mut state.draft, Arc::new(merged));
             state.history.push(replaced);
             // INVARIANT: a run and a sheet always belong to the latest draft.
-            (state.sheet, state.estimate) = (None, None);
+            state.sheet = None;
             state.discard_run();
             state.is_unsaved = self.studies.save_work(self, &state).is_err();
         }
@@ -182,9 +182,7 @@ impl Work {
     pub(super) fn scan(&self) -> Arc<Job<Scan>> {
         let (stamp, mut state) = (self.stamp(), self.state());
         let basis = (state.draft.reading.clone(), state.draft.dictionary.clone(), stamp);
-        if state.scan.take_if(|scan| scan.basis != basis).is_some() {
-            state.estimate = None;
-        }
+        state.scan.take_if(|scan| scan.basis != basis);
         let scan = state.scan.get_or_insert_with(|| {
             let (input, schema) = (self.input(&basis.0), Schema::clone(&basis.1));
             let progress = Arc::clone(&input.progress);
@@ -204,24 +202,6 @@ impl Work {
             (stamp, Arc::new(Job::start(read_sheet(input, draft))))
         });
         Arc::clone(job)
-    }
-
-    /// The estimate for the latest draft, which starts if necessary; `None` if it would not help.
-    pub(super) fn estimate(
-        &self,
-        scan: &Arc<Scan>,
-        sheet: &Arc<Sheet>,
-    ) -> Option<Arc<Job<Estimate>>> {
-        let mut state = self.state();
-        if state.estimate.is_none() && Estimate::is_useful(scan, &state.draft) {
-            let (scan, sheet, draft) =
-                (Arc::clone(scan), Arc::clone(sheet), Arc::clone(&state.draft));
-            let task = library::spawn(move |cancelled| {
-                Estimate::new(&scan, &sheet, &draft, cancelled).ok_or_else(Failed::stopped)
-            });
-            state.estimate = Some(Arc::new(Job::start(task)));
-        }
-        state.estimate.clone()
     }
 
     /// A finished sheet, which may predate changes of the list, k or the rules.
@@ -262,7 +242,7 @@ impl Work {
                 stamp,
                 language,
                 previous,
-                lists_pseudonyms: false,
+                kind: RunKind::Trial,
             };
             state.run = Some(Arc::new(Run::start(setup)?));
         }
@@ -278,7 +258,7 @@ impl Work {
         if let Some(run) = &state.run {
             run.curve.stop();
             run.effects.stop();
-            run.pseudonyms.stop();
+            run.comparison.stop();
         }
         if let Some(publication) = &state.publication {
             publication.job.cancel();
@@ -307,21 +287,22 @@ impl Work {
 #[derive(Clone)]
 pub(super) struct Folder {
     directory: Arc<PrivateFolder>,
-    release: Arc<Mutex<()>>,
+    /// What the trials of its inputs keep. Its lock gives each run its turn.
+    trials: Arc<Mutex<TrialCache>>,
 }
 
 impl Folder {
     pub(super) fn new() -> io::Result<Self> {
         let directory = Arc::new(PrivateFolder::new_in(&tempfile::env::temp_dir())?);
-        let folder = Self { directory, release: Arc::default() };
+        let folder = Self { directory, trials: Arc::default() };
         fs::create_dir(folder.inputs())?;
         fs::create_dir(folder.aside())?;
         Ok(folder)
     }
 
     /// Waits until no other run reads these inputs.
-    pub(super) fn lock(&self) -> MutexGuard<'_, ()> {
-        self.release.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn lock(&self) -> MutexGuard<'_, TrialCache> {
+        self.trials.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Where copies of files are. Commands run here, so that messages name files without a path.

@@ -43,6 +43,7 @@ fn release(plan: &str, inputs: &[PathBuf]) {
         time: "2026-01-01T00:00:00Z",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     let job = Job {
         threads: NonZeroUsize::MIN,

@@ -99,18 +99,8 @@ fn release(
         outcome.released.require_images().map_err(|reason| DatasetError::Undelivered { reason })?;
     }
     let out = out.settle(&mut stage, request.inputs, outcome.released.receipt.draft)?;
-    let text = outcome.released.receipt.to_text();
-    let report = outcome.document(request.study).leaving();
-    for (name, content) in [
-        ("receipt.json", text.as_bytes()),
-        ("report.json", report.to_json_text().as_bytes()),
-        ("report.html", report.to_html(request.language).as_bytes()),
-    ] {
-        let path = stage.path().join(name);
-        std::fs::write(&path, content).map_err(|error| DatasetError::File {
-            file: out.join(name).display().to_string(),
-            error,
-        })?;
+    if outcome.is_written {
+        write_papers(request, &outcome, &stage, out)?;
     }
     crosswalk.map(|file| file.add_to(&mut stage)).transpose()?;
     let recording = record.as_ref().map(|record| record.prepare(request, &mut stage, &mut outcome));
@@ -129,4 +119,24 @@ fn release(
         None => stage.publish()?,
     }
     Ok(outcome)
+}
+
+/// Writes the receipt and the report into the `stage` of the release `out`.
+fn write_papers(
+    request: &Request<'_>,
+    outcome: &RunOutcome,
+    stage: &Stage,
+    out: &Path,
+) -> Result<(), DatasetError> {
+    let report = outcome.document(request.study).leaving();
+    for (name, content) in [
+        ("receipt.json", outcome.released.receipt.to_text()),
+        ("report.json", report.to_json_text()),
+        ("report.html", report.to_html(request.language)),
+    ] {
+        let file = out.join(name).display().to_string();
+        std::fs::write(stage.path().join(name), content)
+            .map_err(|error| DatasetError::File { file, error })?;
+    }
+    Ok(())
 }

@@ -211,6 +211,7 @@ mod tests {
                 time: "",
                 language: Language::En,
                 settled: &BTreeMap::new(),
+                trial: None,
             };
             let released = deidentify(&request, &folder.path().join("out"), true, &job).unwrap();
             assert_eq!(found.root, released.receipt.input_root);

@@ -19,6 +19,8 @@ use medveil_words::Words;
 
 use crate::formats::Format;
 use crate::losses::Loss;
+use crate::source::Source;
+use crate::trial::Trial;
 
 /// The input of a run.
 pub struct Request<'a> {
@@ -40,9 +42,20 @@ pub struct Request<'a> {
     pub language: Language,
     /// Facts about the whole file, by file name, if the inputs are parts of larger files.
     pub settled: &'a BTreeMap<String, Settled>,
+    /// `None` for a run that reads its inputs afresh, and always writes its release.
+    pub trial: Option<Trial<'a>>,
 }
 
 impl Request<'_> {
+    /// Whether the release of these sources is written. The other formats measure their files, and
+    /// a delivery that enters its study's record must exist.
+    pub(super) fn writes(&self, sources: &[Source]) -> bool {
+        let is_recorded = self.study.record_place().is_some_and(|place| place.trial.is_none());
+        let is_local_table =
+            |source: &Source| source.format.table().is_some() && source.spread().is_none();
+        self.trial.is_none() || is_recorded || !sources.iter().all(is_local_table)
+    }
+
     /// Whether the inputs are files that a node has registered. A verification settles only how
     /// its tables are read.
     pub(super) fn is_registered(&self) -> bool {
@@ -147,6 +160,9 @@ pub struct RunOutcome {
     pub measurement: Measurement,
     /// What the next delivery starts from. `None` if the run is no delivery of a study.
     pub delivered: Option<Delivered>,
+    /// If not, it is a [trial](Request::trial). Its folder stays empty, and its receipt binds no
+    /// output.
+    pub is_written: bool,
 }
 
 impl RunOutcome {

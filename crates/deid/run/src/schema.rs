@@ -1,6 +1,7 @@
 //! Reads all tables before any is changed: once to infer their schema, and once to index their
 //! patients.
 
+use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 
 use medveil_deid_core::action::Change;
@@ -36,6 +37,20 @@ pub(super) struct InputTables<'a> {
     spills_identifiers: bool,
     /// The dictionary whose confirmed columns are not guessed again.
     confirmed: Option<&'a Schema>,
+}
+
+/// All that the index of some tables takes from the plan and the study.
+#[derive(PartialEq)]
+pub(super) struct IndexTerms {
+    /// For each table of the schema, whether the plan releases each column unchanged.
+    kept: Vec<Vec<bool>>,
+    has_plan: bool,
+    needs_records: bool,
+    finds_implied_ages: bool,
+    born_by: Option<i32>,
+    counts_days: bool,
+    truncation: Option<i32>,
+    longest_shift: Option<i32>,
 }
 
 impl<'a> InputTables<'a> {
@@ -164,26 +179,44 @@ impl<'a> InputTables<'a> {
         plan.cleans_text() && (has_texts || self.has_other_formats)
     }
 
-    /// Without a plan, it collects no identifiers.
+    /// Without a plan, an index collects no identifiers.
+    pub(super) fn index_terms(&self, schema: &Schema, plan: Option<&Plan>) -> IndexTerms {
+        let columns = || schema.tables().iter().flat_map(|table| &table.columns);
+        let is_birth = |column: &Column| column.kind == Some(Kind::BirthDate);
+        let has_ages = columns().any(|column| column.at.is_some() || is_birth(column));
+        IndexTerms {
+            kept: schema.tables().iter().map(|table| kept_columns(table, plan)).collect(),
+            has_plan: plan.is_some(),
+            needs_records: plan.is_some_and(|plan| self.needs_records(schema, plan)),
+            finds_implied_ages: has_ages && plan.and_then(Plan::top_implied_age).is_some(),
+            born_by: self.born_by.filter(|_| columns().any(is_birth)),
+            counts_days: plan.is_none() || self.relies_on_shift,
+            truncation: plan.and_then(Plan::truncation),
+            longest_shift: plan.and_then(shift_for_rounds),
+        }
+    }
+
     pub(super) fn index(
         &self,
         schema: &Schema,
         plan: Option<&Plan>,
     ) -> Result<Indexer, DatasetError> {
-        let tells_age =
-            |column: &Column| column.at.is_some() || column.kind == Some(Kind::BirthDate);
-        let has_ages = schema.tables().iter().flat_map(|table| &table.columns).any(tells_age);
-        let hides_oldest = plan.and_then(Plan::top_implied_age).is_some();
-        let mut columns = schema.tables().iter().flat_map(|table| &table.columns);
-        let has_births = columns.any(|column| column.kind == Some(Kind::BirthDate));
+        self.index_by(schema, &self.index_terms(schema, plan))
+    }
+
+    pub(super) fn index_by(
+        &self,
+        schema: &Schema,
+        terms: &IndexTerms,
+    ) -> Result<Indexer, DatasetError> {
         let mut indexer = Indexer::new(schema)
             .with_survey(schema)
-            .with_records(plan.is_some_and(|plan| self.needs_records(schema, plan)))
-            .with_implied_ages(has_ages && hides_oldest)
-            .with_last_years(self.born_by.filter(|_| has_births))
-            .counting_days(plan.is_none() || self.relies_on_shift)
-            .with_truncation(plan.and_then(Plan::truncation))
-            .with_rounds(schema, plan.and_then(shift_for_rounds));
+            .with_records(terms.needs_records)
+            .with_implied_ages(terms.finds_implied_ages)
+            .with_last_years(terms.born_by)
+            .counting_days(terms.counts_days)
+            .with_truncation(terms.truncation)
+            .with_rounds(schema, terms.longest_shift);
         if let Some((_, job)) = self.tables.first() {
             crate::record_store::limit(indexer.identifiers(), job)?;
             let size = self.tables.iter().map(|(source, _)| source.size).sum();
@@ -192,58 +225,67 @@ impl<'a> InputTables<'a> {
                 indexer.identifiers().limit_while_adding(job.memory / 8);
             }
         }
-        self.fill_index(&mut indexer, schema, plan)?;
+        let tables = self.indexed_tables(schema, terms)?;
+        self.fill_index(&mut indexer, schema, &tables)?;
 
         // Other files may name the patients of hidden rows.
-        for (source, job) in self.tables.iter().filter(|_| plan.is_some()) {
-            if let Some((whole, table)) = source.with_hidden_rows().zip(schema.table(&source.name))
-            {
-                index_identifiers(&mut indexer, plan, &[(table, &whole, job)])?;
+        for table in tables.iter().filter(|_| terms.has_plan) {
+            if let Some(whole) = table.source.with_hidden_rows() {
+                index_identifiers(&mut indexer, &[IndexedTable { source: &whole, ..*table }])?;
             }
         }
         Ok(indexer)
+    }
+
+    /// The tables of the schema that the input has, parents first.
+    fn indexed_tables<'b>(
+        &'b self,
+        schema: &'b Schema,
+        terms: &'b IndexTerms,
+    ) -> Result<Vec<IndexedTable<'b>>, DatasetError> {
+        let files = schema.tables().iter().map(|table| &table.file);
+        let kept: BTreeMap<&String, &Vec<bool>> = files.zip(&terms.kept).collect();
+        let mut tables = Vec::new();
+        for model in schema.parents_first().map_err(invalid)? {
+            let at = self.tables.binary_search_by_key(&&model.file, |(source, _)| &source.name);
+            let Ok((source, job)) = at.map(|at| &self.tables[at]) else { continue };
+            tables.push(IndexedTable { model, kept: kept[&model.file], source, job });
+        }
+        Ok(tables)
     }
 
     fn fill_index(
         &self,
         indexer: &mut Indexer,
         schema: &Schema,
-        plan: Option<&Plan>,
+        tables: &[IndexedTable<'_>],
     ) -> Result<(), DatasetError> {
-        let mut tables = Vec::new();
-        for table in schema.parents_first().map_err(invalid)? {
-            let at = self.tables.binary_search_by_key(&&table.file, |(source, _)| &source.name);
-            let Ok((source, job)) = at.map(|at| &self.tables[at]) else { continue };
-            tables.push((table, *source, job));
-        }
-
         // A second pass over stored blocks costs little, so the identifiers get their own thread.
-        let is_stored = tables.iter().all(|(_, source, _)| {
-            source.stored.as_ref().is_some_and(|stored| stored.is_complete())
-        });
+        let is_stored = tables
+            .iter()
+            .all(|table| table.source.stored.as_ref().is_some_and(|stored| stored.is_complete()));
         if is_stored
             && self.threads().get() > 1
             && let Some(mut second) = indexer.split_off_identifiers(schema)
         {
             let (facts, identifiers) = pipeline::join(
                 self.threads(),
-                || index_facts(indexer, schema, &tables),
-                || index_identifiers(&mut second, plan, &tables),
+                || index_facts(indexer, schema, tables),
+                || index_identifiers(&mut second, tables),
             );
             std::mem::swap(indexer.identifiers(), second.identifiers());
             return facts.and(identifiers);
         }
 
         let mut is_whole = true;
-        for (table, source, job) in tables {
-            let kept = kept_columns(table, plan);
+        for &IndexedTable { model, kept, source, job } in tables {
             match source.spread() {
                 Some(spread) => {
-                    spread.index(schema, table, kept, indexer).map_err(cluster::failed)?
+                    spread.index(schema, model, kept.to_vec(), indexer).map_err(cluster::failed)?
                 }
                 None => {
                     is_whole &=
-                        read_whole(source, job, &mut |block| indexer.add(table, &kept, block))?;
+                        read_whole(source, job, &mut |block| indexer.add(model, kept, block))?;
                 }
             }
         }
@@ -256,16 +298,22 @@ impl<'a> InputTables<'a> {
     }
 }
 
-/// A table's model, its file, and the way to read it.
-type IndexedTable<'a> = (&'a Table, &'a Source, &'a Job<'a>);
+/// A table as the index reads it.
+#[derive(Clone, Copy)]
+struct IndexedTable<'a> {
+    model: &'a Table,
+    kept: &'a [bool],
+    source: &'a Source,
+    job: &'a Job<'a>,
+}
 
 fn index_facts(
     indexer: &mut Indexer,
     schema: &Schema,
     tables: &[IndexedTable<'_>],
 ) -> Result<(), DatasetError> {
-    for (table, source, job) in tables {
-        read(source, job, &mut |block| indexer.add_facts(table, block))?;
+    for table in tables {
+        read(table.source, table.job, &mut |block| indexer.add_facts(table.model, block))?;
     }
     indexer.find_derived_columns(schema);
     Ok(())
@@ -273,12 +321,10 @@ fn index_facts(
 
 fn index_identifiers(
     indexer: &mut Indexer,
-    plan: Option<&Plan>,
     tables: &[IndexedTable<'_>],
 ) -> Result<(), DatasetError> {
-    for (table, source, job) in tables {
-        let kept = kept_columns(table, plan);
-        read(source, job, &mut |block| indexer.add_identifiers(table, &kept, block))?;
+    for &IndexedTable { model, kept, source, job } in tables {
+        read(source, job, &mut |block| indexer.add_identifiers(model, kept, block))?;
     }
     Ok(())
 }

@@ -210,6 +210,7 @@ impl Run {
             time: &self.time,
             language,
             settled: const { &BTreeMap::new() },
+            trial: None,
         })
     }
 

@@ -13,16 +13,17 @@ use crate::source::{Source, open};
 use crate::terms::FileTerms;
 
 /// Applies the plan to one table. It searches for a generalisation, unless the run recodes locally.
+/// Without a `place`, it writes nothing.
 pub(super) fn release(
     request: &Request<'_>,
     source: &Source,
     terms: &FileTerms<'_>,
     beside: TableContext<'_>,
     Protection { generalisation, ties }: Protection<'_>,
-    place: Place<'_>,
+    place: Option<Place<'_>>,
     job: &Job<'_>,
 ) -> Result<TableOutcome, DatasetError> {
-    let scratch = || place.scratch();
+    let scratch = || place.map_or_else(tempfile::tempfile, Place::scratch);
     let job = &terms.job(job);
     let beside = TableContext { scratch: Some(&scratch), in_parts: source.in_parts, ..beside };
     let terms = &terms.terms(request, beside);
@@ -43,6 +44,11 @@ pub(super) fn release(
         (job, generalisation)
     };
     let protection = Protection { generalisation, ties };
+    let Some(place) = place else {
+        let input = open(source)?;
+        return medveil_table::release(input, source.size, None, terms, protection, job)
+            .map_err(fail);
+    };
     place.write(source, |output| {
         let input = open(source)?;
         let released = match source.spread() {

@@ -15,6 +15,7 @@ use crate::standards::Standard;
 use crate::variables::Place;
 
 /// A table whose model is not final.
+#[derive(Clone)]
 pub(crate) struct Draft {
     /// The model, without its columns.
     pub(crate) table: Table,
@@ -33,6 +34,7 @@ pub(crate) struct Draft {
 }
 
 /// A column whose model is not final. Of its profile, little but hashes remains.
+#[derive(Clone)]
 pub(crate) struct Field {
     pub(crate) verdict: Verdict,
     pub(crate) header: Header,

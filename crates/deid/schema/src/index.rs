@@ -119,6 +119,26 @@ impl Index {
         }
     }
 
+    /// Lets this index and its [copies](Index::shared_copy) share the identifiers.
+    #[must_use]
+    pub fn into_shared(self) -> Index {
+        let of_dataset = self.of_dataset.or_else(|| Some(Arc::new(self.identifiers)));
+        Index { of_dataset, identifiers: Identifiers::default(), ..self }
+    }
+
+    /// A copy of a [shared](Index::into_shared) index for another run, which settles the shifts of
+    /// groups anew. The survey must have been taken.
+    #[must_use]
+    pub fn shared_copy(&self) -> Index {
+        self.identifiers().group_shifts.take();
+        Index {
+            recalled: self.recalled.clone(),
+            joins: self.joins.clone(),
+            link_counts: self.link_counts.clone(),
+            ..self.record_local()
+        }
+    }
+
     /// The patient of a row, given its cell in the table's [link](Table::link). It is empty if
     /// the patient is unknown.
     pub fn patient<'a>(&'a self, table: &Table, link: &Column, cell: &'a str) -> Cow<'a, str> {

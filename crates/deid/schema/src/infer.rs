@@ -21,7 +21,7 @@ use crate::variables::{Notation, Place};
 use crate::{classifier, renamed};
 
 /// Collects tables, and infers their schema.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Inference {
     tables: Vec<Draft>,
     /// Each with its file.

@@ -13,7 +13,7 @@ use crate::draft::is_record_number;
 use crate::profile::Cells;
 
 /// A code that stands for an identifying item.
-#[derive(BorshSerialize, BorshDeserialize)]
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Item {
     /// The position of the code's column.
     pub(crate) column: usize,

@@ -16,6 +16,7 @@ use crate::sample::{Map, Sample};
 use crate::text;
 
 /// What the values of a column say about it as a key.
+#[derive(Clone)]
 pub(crate) struct KeyValues {
     pub(crate) sample: Sample<()>,
     pub(crate) is_unique: bool,

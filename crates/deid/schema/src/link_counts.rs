@@ -8,7 +8,7 @@ use crate::profile::{VALUES, rows_by_code};
 use crate::sample::{Sample, hash};
 
 /// The rows of one table with a `through` column.
-#[derive(BorshSerialize, BorshDeserialize)]
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(crate) struct LinkCounts {
     rows: u64,
     found: u64,

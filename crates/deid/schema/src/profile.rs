@@ -58,11 +58,13 @@ pub struct Profile {
 }
 
 /// The samples of a file's own columns, kept for the profile of its variables.
+#[derive(Clone)]
 pub struct FirstProfile {
     pub(crate) rows: usize,
     pub(crate) columns: Vec<ColumnProfile>,
 }
 
+#[derive(Clone)]
 pub(crate) struct ColumnProfile {
     pub(crate) finding: ColumnFinding,
     /// Distinct values with their counts.

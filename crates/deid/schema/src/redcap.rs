@@ -11,7 +11,7 @@ use crate::header::compact;
 use crate::model::ValueType;
 use crate::profile::Cells;
 
-#[derive(BorshSerialize, BorshDeserialize)]
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Dictionary {
     /// The positions of [`COLUMNS`].
     positions: Vec<usize>,
@@ -20,7 +20,7 @@ pub(crate) struct Dictionary {
     pub(crate) fields: BTreeMap<String, Field>,
 }
 
-#[derive(BorshSerialize, BorshDeserialize)]
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Field {
     widget: String,
     pub(crate) label: String,

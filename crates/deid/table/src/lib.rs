@@ -14,7 +14,7 @@
 //! |---|---|
 //! | `input`, `head`, `reader`, `writer` | a table of any format; its first records; its codecs |
 //! | [`csv`], `parquet` | the formats, a folder each |
-//! | `outcome`, `memo` | the result for one table; cached findings |
+//! | `outcome`, `observer`, `memo` | the result for one table; its cells; cached findings |
 //! | `block`, `pass`, `release` | encoded columns; the passes that look at them; the last pass |
 //! | `record_bytes` | puts the records of any format together from codes |
 //! | `bind`, `kernel` | the part of each column; applies its action to each distinct value |
@@ -65,6 +65,7 @@ mod linking;
 mod local;
 mod measure;
 mod memo;
+mod observer;
 mod outcome;
 mod parquet;
 mod pass;
@@ -121,6 +122,7 @@ pub use crate::local::{
     TraitOutcome, Waiting, WayOut, observe,
 };
 pub use crate::measure::{count_in, measure};
+pub use crate::observer::{ReleaseObserver, ReleasedBlock};
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::chunks::Chunks as ParquetChunks;
 pub use crate::parquet::description::ParquetDescription;
@@ -148,3 +150,4 @@ pub use crate::shared_facts::{SharedFacts, TableContext, Terms};
 pub use crate::summary::{Grain, TableSummary, look};
 pub use crate::survey::{Column, Sought, Survey};
 pub use crate::watch::{Hidden, is_watched};
+pub use medveil_risk::CodedColumn;

@@ -34,6 +34,7 @@ use medveil_treatment::{KnownDays, TableTreatment};
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue, StoredTable};
 use crate::fingerprints::{NO_ID, ids, patient_ids, patient_key, people};
+use crate::observer::ReleaseObserver;
 use crate::register::{Roll, RollCall, SharedLabels};
 use crate::repeated::{ChangedNumbers, Repeated};
 use crate::summary::Grain;
@@ -107,6 +108,8 @@ pub struct TableContext<'a> {
     pub least_class: Option<u64>,
     /// It takes the decisions of the pass that releases the table.
     pub recorder: Option<&'a Recorder>,
+    /// It sees the cells of that pass.
+    pub observer: Option<&'a dyn ReleaseObserver>,
 }
 
 /// Facts about people and visits that hold in all tables of a run.

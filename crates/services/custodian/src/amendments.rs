@@ -223,6 +223,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             time: "",
             language: Language::En,
             settled: &BTreeMap::new(),
+            trial: None,
         };
         let found = has_tables.then(|| check_dataset(&request, &job));
         let dictionary = dictionary_file(&self.settings.plans, settings.label);

@@ -461,6 +461,7 @@ pub(crate) fn with_request<T>(
         time: "",
         language: Language::Zh,
         settled,
+        trial: None,
     };
     request.study.set_handover(handover.cloned().unwrap_or_default());
     let has_images = settled.values().any(|file| file.format.is_some_and(Format::is_folder));

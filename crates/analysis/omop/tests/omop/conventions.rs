@@ -53,6 +53,7 @@ fn pooled(table: &str, lines: &str, facts: &str) -> Hospital {
         time: "",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     let [release, athena, out] = ["release", "athena", "pooled"].map(|name| hospital.path(name));
     medveil_run::deidentify(&request, &release, false, &job()).unwrap();

@@ -49,6 +49,7 @@ fn released(people: &[u8], secret: u8) -> Hospital {
         time: "",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     medveil_run::deidentify(&request, &hospital.path("release"), false, &job()).unwrap();
     hospital

@@ -17,16 +17,23 @@ use medveil_dicom as dicom;
 use medveil_fhir::FhirExecutor;
 use medveil_hl7 as hl7;
 use medveil_report::Document;
-use medveil_run::{self as dataset, DatasetError, Released, Request, Run, RunOptions};
+use medveil_run::{self as dataset, DatasetError, Released, Request, Run, RunOptions, Trial};
 use medveil_schema::Schema;
 use medveil_scratch::{Content, Storage};
 use medveil_table::{Hints, Job};
 use medveil_words::Language;
 use serde_json::json;
 
-use super::{Deid, Input, REFUSED_REPORT, SETTINGS, STEWARD_REPORT, TRIAL_CHOICES};
+use super::{Deid, Input, REFUSED_REPORT, RunKind, SETTINGS, STEWARD_REPORT, TRIAL_CHOICES};
 use crate::{
-    draft::Draft, figures::Figures, phrases::Tally, run::Output, scan::Scan, tools::Failed,
+    draft::Draft,
+    figures::Figures,
+    phrases::Tally,
+    run::{Basis, Output},
+    scan::Scan,
+    study::delivery::Differences,
+    tools::Failed,
+    trial::Observer,
     withdrawals::Lookup,
 };
 
@@ -100,7 +107,7 @@ pub(super) fn deidentify(
     cancelled: &AtomicBool,
 ) -> Result<Output, Failed> {
     // A cancelled run may still hold its memory and the key's code table.
-    let _turn = input.owner.lock();
+    let cache = input.owner.lock();
     let (explanations, tally) = (Arc::new(Explanations::new(true)), Mutex::new(Tally::default()));
     let progress = |bytes| {
         input.progress.fetch_add(bytes, Ordering::Relaxed);
@@ -110,7 +117,16 @@ pub(super) fn deidentify(
     job.check().map_err(|_| Failed::stopped())?;
     input.progress.store(0, Ordering::Relaxed);
     let (run, paths) = (set_up(deid, &explanations)?, input.resolved());
-    let request = run.request(&paths, deid.language).map_err(Failed::coded)?;
+    if deid.kind == RunKind::Written {
+        // This run needs the memory, and reads its inputs afresh.
+        cache.clear();
+    }
+    let observer = Observer::default();
+    let trial = Trial { cache: &cache, observer: &observer };
+    let request = Request {
+        trial: (deid.kind == RunKind::Trial).then_some(trial),
+        ..run.request(&paths, deid.language).map_err(Failed::coded)?
+    };
     let write_report = |name: &str, document: Document| {
         let page = document.to_html(deid.language);
         Storage::Temporary.write(&deid.path(name), page.as_bytes()).map(|_| document)
@@ -135,19 +151,29 @@ pub(super) fn deidentify(
         write_report(REFUSED_REPORT, document)?;
     }
     let outcome = outcome.map_err(|error| input.failure(&error))?;
-    let document = write_report(STEWARD_REPORT, outcome.document(request.study))?;
+    let document = match outcome.is_written {
+        true => write_report(STEWARD_REPORT, outcome.document(request.study))?,
+        false => outcome.document(request.study),
+    };
     let figures = figures(&outcome.released, &document)?;
     let pending = request.study.image_review().map(|review| review.take()).unwrap_or_default();
     let mut tally = tally.into_inner().unwrap_or_else(PoisonError::into_inner);
     tally.drain(&explanations);
     Ok(Output {
-        differences: None,
+        differences: Differences::read(deid, &outcome.released.receipt),
+        is_written: outcome.is_written,
         crosswalk: request.study.crosswalk().map(|crosswalk| crosswalk.take()).unwrap_or_default(),
         removals: tally.most_frequent(&figures.files),
         figures,
         images: pending.images.into_iter().map(Arc::new).collect(),
         omitted_images: pending.omitted,
         all_withheld: outcome.released.require_images().err(),
+        basis: Some(Basis {
+            input_root: outcome.released.receipt.input_root,
+            counts: outcome.delivery_counts(),
+            measurement: outcome.measurement,
+        }),
+        observed: observer.finish(),
     })
 }
 
@@ -184,7 +210,7 @@ fn set_up(deid: &Deid, explanations: &Arc<Explanations>) -> Result<Run, Failed> 
         options.withdrawn = medveil_run::read_withdrawals(&path).map_err(Failed::coded)?;
     }
     options.earlier.clone_from(&deid.earlier);
-    options.lists_pseudonyms = deid.lists_pseudonyms;
+    options.lists_pseudonyms = deid.kind == RunKind::WithPseudonyms;
     options.trial = Some(deid.path(TRIAL_CHOICES));
     Run::new(plan, options).map_err(Failed::coded)
 }
@@ -230,7 +256,7 @@ fn read_plan(file: &Path) -> Result<Plan, Failed> {
 pub(crate) fn job(hints: Hints, cancelled: &AtomicBool) -> Job<'_> {
     Job {
         threads: std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN),
-        memory: 128_000_000,
+        memory: Job::DEFAULT_MEMORY,
         max_record: 4_000_000,
         hints,
         cancelled,

@@ -53,8 +53,7 @@ pub(crate) struct Deid {
     pub(crate) purpose: Option<String>,
     pub(crate) exports: Option<Exports>,
     pub(crate) earlier: Vec<PathBuf>,
-    /// Whether the output has a crosswalk.
-    pub(crate) lists_pseudonyms: bool,
+    pub(crate) kind: RunKind,
     pub(crate) language: Language,
     /// Receives the need for which the run is refused.
     pub(crate) unmet: Arc<OnceLock<UnmetNeed>>,
@@ -62,6 +61,16 @@ pub(crate) struct Deid {
     pub(crate) occasion: u64,
     /// Receives whom the withdrawals have found, even if the run fails.
     pub(crate) lookup: Arc<OnceLock<Lookup>>,
+}
+
+/// What a run is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RunKind {
+    /// For the figures. It writes no release if all inputs are tables.
+    Trial,
+    Written,
+    /// It is written, and its output has a crosswalk.
+    WithPseudonyms,
 }
 
 /// A flag of `medveil deid`, and the name of its file in [`SETTINGS`].

@@ -72,7 +72,7 @@ pub(super) async fn page(
         && shows_rows
         && let Some(run) = visitor.run(work).await?
     {
-        trial = Some(Trial::so_far(run, &scan, latest.as_ref(), LIVE_TIMEOUT).await);
+        trial = Some(Trial::so_far(run, latest.as_ref(), LIVE_TIMEOUT).await);
     }
 
     let rows = if shows_rows { sentences(&offer, trial.as_ref()) } else { Vec::new() };

@@ -130,7 +130,8 @@ impl Sentence<'_> {
         let effects = self.trial.and_then(|trial| trial.effects.as_ref());
         match effects.and_then(|effects| effects.outputs.get(&self.entry.id)) {
             _ if self.entry.is_disputed => pair(look, &example.input, &example.input),
-            Some(recoded) => pair(look, &example.input, recoded.as_deref().unwrap_or("…")),
+            Some(Some([input, output])) => pair(look, input, output),
+            Some(None) => pair(look, &example.input, "…"),
             // Only a finished trial tells what becomes of a trait.
             None if effects.is_none() && self.is_trait() => pair(look, &example.input, "…"),
             None if self.is_filtered

@@ -13,7 +13,7 @@ use crate::{
     form::{self, Fields, encode},
     needs::{List, Offer, ways_out},
     scan::Scan,
-    trial::{Estimate, Trial},
+    trial::Trial,
 };
 
 pub(super) fn render(look: &Look, offer: &Offer<'_>, trial: &Trial) -> Html {
@@ -38,7 +38,7 @@ fn card(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Html {
         @if personal.level.is_none() {
             p .note { (look.say("It stays in the hospital.", "该特征留在院内。")) }
         } @else {
-            div data-awaited[trial.is_pending && trial.estimate.is_none()] {
+            div data-awaited[trial.is_pending] {
                 (effect(look, personal, trial))
             }
         }
@@ -47,16 +47,12 @@ fn card(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Html {
 
 fn effect(look: &Look, personal: &Trait<'_>, trial: &Trial) -> Html {
     let first = personal.variables[0];
-    let (traits, figures, file, about) = match (&trial.effects, trial.figures(), &trial.estimate) {
-        (Some(effects), Some(figures), _) => {
-            (&effects.traits, figures, first.table.file.as_str(), "")
-        }
-        (.., Some(estimate)) => (&estimate.traits, &estimate.figures, Estimate::FILE, "≈ "),
-        _ => return html! {},
+    let Some((effects, figures)) = trial.effects.as_ref().zip(trial.figures()) else {
+        return html! {};
     };
-    let Some(effect) = traits.get(personal.name) else { return html! {} };
-    let variable = figures.variable(file, &first.column.name);
-    let added = format!("{about}{:.1}", effect.added_risk * 100.0);
+    let Some(effect) = effects.traits.get(personal.name) else { return html! {} };
+    let variable = figures.variable(&first.table.file, &first.column.name);
+    let added = format!("{:.1}", effect.added_risk * 100.0);
     let risk = words!("Adds {added} points of risk", "风险增加 {added} 个百分点");
     html! {
         p { strong { (look.text(&risk)) } }

@@ -3,8 +3,6 @@
 mod cards;
 pub(crate) mod traits;
 
-use std::time::{Duration, Instant};
-
 use axum::{
     Form, Router,
     extract::Path,
@@ -43,7 +41,6 @@ pub(super) fn routes() -> Router<Desk> {
 }
 
 const MAX_K: u32 = 1000;
-const ESTIMATE_TIMEOUT: Duration = Duration::from_millis(850);
 
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
     let (look, work) = (&visitor.look, visitor.work(id)?);
@@ -55,17 +52,8 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         Err(page) => return Ok(*page),
     };
 
-    // The estimate has the processors to itself before the trial starts.
-    let began = Instant::now();
-    let estimate = sheet.as_ref().and_then(|sheet| work.estimate(&scan, sheet));
-    let awaited = estimate.as_ref().filter(|job| job.peek().is_none());
-    let timeout = match awaited {
-        Some(job) if matches!(job.outcome(ESTIMATE_TIMEOUT).await, Some(Ok(_))) => Duration::ZERO,
-        _ => LIVE_TIMEOUT.saturating_sub(began.elapsed()),
-    };
     let Some(run) = visitor.run(&work).await? else { return Ok(work.redirect("/purpose")) };
-    let mut trial = Trial::so_far(run, &scan, sheet.as_ref(), timeout).await;
-    trial.estimate = estimate.filter(|_| trial.is_pending).and_then(|job| job.peek()?.ok());
+    let trial = Trial::so_far(run, sheet.as_ref(), LIVE_TIMEOUT).await;
     let offer = sheet.as_deref().map(|sheet| Offer::new(sheet, &trial.run.draft));
 
     let title = look.say("Balance risk and detail", "权衡风险与精度");
@@ -94,12 +82,10 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
 /// The totals, or what stands in the way.
 fn status(look: &Look, work: &Work, trial: &Trial, offer: Option<&Offer<'_>>, scan: &Scan) -> Html {
     let Some(failed) = trial.failure() else {
-        let is_awaited = trial.outcome.is_none() && trial.estimate.is_none();
+        let is_awaited = trial.outcome.is_none();
         return html! { div #totals data-awaited[is_awaited] {
             @if trial.outcome.is_some() {
                 (outcome::status(look, work, &trial.run, trial.outcome.as_ref()))
-            } @else if let Some(estimate) = &trial.estimate {
-                (outcome::estimate(look, estimate.figures.totals()))
             }
         } };
     };

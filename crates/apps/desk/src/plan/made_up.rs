@@ -156,6 +156,7 @@ fn release(
         time: "",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     let job = Job {
         threads: NonZeroUsize::MIN,

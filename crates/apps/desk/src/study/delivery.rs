@@ -1,7 +1,5 @@
 //! Shows how a delivery differs from the one before it.
 
-use std::fs;
-
 use axum::response::Response;
 use maud::{Html, html};
 use medveil_deid_core::{delivery::DeliveryCounts, receipt::Receipt};
@@ -26,13 +24,12 @@ pub(crate) struct Differences {
 
 impl Differences {
     /// `None` for a study's first delivery.
-    pub(crate) fn read(deid: &Deid) -> Option<Self> {
-        let next = trial_delivery(&deid.key, &deid.path(TRIAL_CHOICES))?;
+    pub(crate) fn read(deid: &Deid, receipt: &Receipt) -> Option<Self> {
         let history = StudyHistory::read(&deid.key, &deid.study).ok()??;
+        let next = trial_delivery(&deid.key, &deid.path(TRIAL_CHOICES))?;
         // Another run on the same export takes the place of the latest delivery.
         let last = history.deliveries.into_iter().rfind(|made| made.number < next.number)?;
-        let receipt = fs::read_to_string(deid.path("release/receipt.json")).ok()?;
-        let schema = Receipt::parse(&receipt).ok()?.schema().unwrap_or_default();
+        let schema = receipt.schema().unwrap_or_default();
         let mut withheld = Vec::new();
         for table in schema.tables() {
             let open = table.columns.iter().filter(|it| it.remove && !it.is_confirmed());

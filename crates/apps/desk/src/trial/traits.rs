@@ -3,22 +3,16 @@
 //! Whoever guesses among the patients who look alike is right once in each such group. So the share
 //! of patients found is the number of groups over the number of patients.
 
-use std::{
-    collections::{BTreeMap, HashMap, HashSet},
-    hash::{DefaultHasher, Hash, Hasher as _},
-    sync::{Arc, Mutex, PoisonError, atomic::AtomicBool},
-};
+use std::{collections::BTreeMap, hash::BuildHasher as _};
 
+use foldhash::{HashMap, HashSet, fast::FixedState};
 use medveil_identifiers::kind::Kind;
 
-use super::{Files, Rows};
+use super::observed::{Observed, Values};
 use crate::{
     distribution::Distribution,
-    draft::Draft,
     needs::{Offer, Variable},
     panel::traits::Trait,
-    scan::Scan,
-    tools::Failed,
 };
 
 pub(crate) struct TraitEffect {
@@ -27,71 +21,46 @@ pub(crate) struct TraitEffect {
     pub(crate) added_risk: f64,
 }
 
-/// One value of a column for each patient, by the hash of the patient's number.
-pub(super) type Values = HashMap<u64, Arc<str>>;
-
-/// The input's values, by the name of their variable.
-pub(crate) type InputValues = Mutex<BTreeMap<String, Arc<Values>>>;
-
 /// A trait before and after.
-pub(super) struct Change<'a> {
-    pub(super) name: &'a str,
-    pub(super) kind: Option<Kind>,
-    pub(super) before: &'a Values,
+struct Change<'a> {
+    name: &'a str,
+    kind: Option<Kind>,
+    before: &'a Values,
     /// Its released columns. The first is that of `before`.
-    pub(super) after: Vec<&'a Values>,
+    after: Vec<&'a Values>,
 }
 
-pub(super) fn measure(
-    files: &Files,
-    offer: &Offer<'_>,
-    cancelled: &AtomicBool,
-) -> Result<BTreeMap<String, TraitEffect>, Failed> {
+pub(super) fn measure(observed: &Observed, offer: &Offer<'_>) -> BTreeMap<String, TraitEffect> {
+    let column =
+        |variable: &Variable<'_>| observed.column(&variable.table.file, &variable.column.name);
     let traits = Trait::released(offer);
-    let before = input_values(&files.scan, &files.draft, &traits, cancelled)?;
-    let mut after = BTreeMap::new();
-    for model in offer.sheet.models() {
-        let all = traits.iter().flat_map(|it| it.variables.iter().copied());
-        after.extend(read(files.released(model), &names_in(&model.file, all), cancelled)?);
-    }
-
     let changes = traits.iter().filter_map(|personal| {
         let first = personal.variables[0];
-        let before = before.get(&first.name).filter(|_| after.contains_key(&first.name))?;
-        let after = personal.variables.iter().filter_map(|it| after.get(&it.name)).collect();
-        Some(Change { name: personal.name, kind: first.column.kind, before, after })
+        let columns = personal.variables.iter().filter_map(|variable| column(variable));
+        Some(Change {
+            name: personal.name,
+            kind: first.column.kind,
+            before: &column(first)?.before,
+            after: columns.map(|column| &column.after).collect(),
+        })
     });
-    Ok(effects(&Vec::from_iter(changes)))
+    effects(&Vec::from_iter(changes))
 }
 
-/// The values of each trait's first variable. They are read once for all trials.
-pub(super) fn input_values(
-    scan: &Scan,
-    draft: &Draft,
-    traits: &[Trait<'_>],
-    cancelled: &AtomicBool,
-) -> Result<BTreeMap<String, Arc<Values>>, Failed> {
-    let mut known = scan.traits.lock().unwrap_or_else(PoisonError::into_inner);
-    let charted = traits.iter().map(|personal| personal.variables[0]);
-    for Variable { line, table, .. } in charted.clone() {
-        let names =
-            names_in(&table.file, charted.clone().filter(|it| !known.contains_key(&it.name)));
-        let found = read(Rows::input(scan, draft, &line.file, table), &names, cancelled)?;
-        known.extend(found.into_iter().map(|(name, values)| (name, Arc::new(values))));
-    }
-    Ok(known.clone())
-}
-
-pub(super) fn effects(changes: &[Change<'_>]) -> BTreeMap<String, TraitEffect> {
+fn effects(changes: &[Change<'_>]) -> BTreeMap<String, TraitEffect> {
     let signed = Vec::from_iter(changes.iter().map(signatures));
     let mut effects = BTreeMap::new();
     for (at, change) in changes.iter().enumerate() {
         let (old, new) = (change.before, change.after[0]);
-        let groups: HashSet<Vec<u64>> = new
-            .keys()
-            .map(|patient| signed.iter().map(|it| it.get(patient).map_or(0, |own| *own)).collect())
-            .collect();
-        let [old, new] = [old, new].map(|it| Vec::from_iter(it.values().map(|value| &**value)));
+        let (mut groups, mut group) = (HashSet::default(), Vec::new());
+        for patient in new.keys() {
+            group.clear();
+            group.extend(signed.iter().map(|all| all.get(patient).map_or(0, |own| *own)));
+            if !groups.contains(&group) {
+                groups.insert(group.clone());
+            }
+        }
+        let [old, new] = [old, new].map(|all| Vec::from_iter(all.values().map(|value| &**value)));
         let effect = TraitEffect {
             distribution: Distribution::new(change.kind, &old, &new),
             added_risk: added_groups(&groups, at, changes.len()) / new.len().max(1) as f64,
@@ -101,53 +70,13 @@ pub(super) fn effects(changes: &[Change<'_>]) -> BTreeMap<String, TraitEffect> {
     effects
 }
 
-/// The name and the header of each variable of this file.
-fn names_in<'a, 'b: 'a>(
-    file: &str,
-    variables: impl Iterator<Item = &'a Variable<'b>>,
-) -> Vec<(&'a str, &'a str)> {
-    let own = variables.filter(|it| it.table.file == file);
-    own.map(|it| (it.name.as_str(), it.column.name.as_str())).collect()
-}
-
-/// The values under each header, by name. A release is shuffled, so a patient's lowest is taken.
-pub(super) fn read(
-    rows: Option<Rows<'_>>,
-    names: &[(&str, &str)],
-    cancelled: &AtomicBool,
-) -> Result<Vec<(String, Values)>, Failed> {
-    let Some(rows) = rows.filter(|_| !names.is_empty()) else { return Ok(Vec::new()) };
-    let positions = Vec::from_iter(names.iter().map(|(_, header)| rows.model.position(header)));
-    let mut columns =
-        Vec::from_iter(names.iter().map(|&(name, _)| (name.to_owned(), Values::new())));
-    let (link, mut texts, mut count) = (rows.link(), HashSet::<Arc<str>>::new(), 0_u64);
-    rows.each(cancelled, |cells| {
-        count += 1;
-        let number = link.map(|link| cells[link]).filter(|number| !number.is_empty());
-        let patient = number.map_or_else(|| hash((&rows.model.file, count)), hash);
-        for (at, (_, values)) in positions.iter().zip(&mut columns) {
-            let cell = at.map_or("", |at| cells[at]);
-            if values.get(&patient).is_none_or(|known| rank(cell) < rank(known)) {
-                let text = texts.get(cell).cloned().unwrap_or_else(|| cell.into());
-                texts.insert(Arc::clone(&text));
-                values.insert(patient, text);
-            }
-        }
-    })?;
-    Ok(columns)
-}
-
-/// Orders whole numbers by size, and empty cells last.
-fn rank(cell: &str) -> (bool, usize, &str) {
-    (cell.is_empty(), cell.len(), cell)
-}
-
 /// For each patient, a number that those share who look alike in this trait.
 fn signatures(change: &Change<'_>) -> HashMap<u64, u64> {
-    let mut signatures = HashMap::new();
+    let mut signatures = HashMap::default();
     for (at, values) in change.after.iter().enumerate() {
         for (patient, value) in *values {
-            *signatures.entry(*patient).or_default() ^= hash((change.name, at, value));
+            *signatures.entry(*patient).or_default() ^=
+                FixedState::default().hash_one((change.name, at, value));
         }
     }
     signatures
@@ -172,8 +101,25 @@ fn added_groups(groups: &HashSet<Vec<u64>>, own: usize, traits: usize) -> f64 {
     added as f64 / (2 * traits) as f64
 }
 
-fn hash(value: impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn five_decades_and_two_sexes_share_the_risk_of_ten_groups() {
+        let column = |cell: fn(u64) -> String| -> Values {
+            (0..200).map(|patient| (patient, cell(patient).into())).collect()
+        };
+        let decades = column(|patient| (30 + patient % 5 * 10).to_string());
+        let sexes = column(|patient| if patient < 100 { "F" } else { "M" }.into());
+        let changes = [("age", &decades), ("sex", &sexes)].map(|(name, values)| Change {
+            name,
+            kind: None,
+            before: values,
+            after: vec![values],
+        });
+        let found = effects(&changes);
+        assert!((found["age"].added_risk - 0.03).abs() < 1e-9);
+        assert!((found["sex"].added_risk - 0.015).abs() < 1e-9);
+    }
 }

@@ -26,13 +26,16 @@ pub(super) fn is_lowered(matches: &ArgMatches) -> bool {
     bytes.is_some_and(|bytes| *bytes < crate::args::DEFAULT_MEMORY)
 }
 
-/// Under `--memory auto`, keeps temporary data in memory as far as the machine has room.
-pub(super) fn use_spare(matches: &ArgMatches) {
+/// Whether the command has `--memory auto`.
+pub(super) fn is_automatic(matches: &ArgMatches) -> bool {
     let mut values = matches.try_get_raw("memory").ok().flatten().into_iter().flatten();
-    if values.any(|value| value == AUTO_MEMORY) {
-        let quarter = available().into_iter().chain(limit()).min().unwrap_or(0) / 4;
-        medveil_scratch::add_spare_memory(quarter.saturating_sub(RESERVED).min(MOST_SPARE));
-    }
+    values.any(|value| value == AUTO_MEMORY)
+}
+
+/// Keeps temporary data in memory as far as the machine has room.
+pub(super) fn use_spare() {
+    let quarter = available().into_iter().chain(limit()).min().unwrap_or(0) / 4;
+    medveil_scratch::add_spare_memory(quarter.saturating_sub(RESERVED).min(MOST_SPARE));
 }
 
 /// The number of bytes beyond which the system ends this process.

@@ -61,7 +61,14 @@ pub fn main<P: Program>(commit: &str) -> ExitCode {
                 return outcome.unwrap_or_else(|failure| fail(&failure, &console));
             }
         }
-        memory::use_spare(arguments);
+        if memory::is_automatic(arguments) {
+            memory::use_spare();
+        }
+    } else if matches.subcommand_name() == Some("desk") {
+        // Its trials are runs over much data, with the default memory.
+        #[cfg(target_os = "linux")]
+        restart::tune_allocator(false);
+        memory::use_spare();
     }
     signals::install();
     if program.hashes() {

@@ -4,14 +4,16 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid_core::job::Job;
+use medveil_schema::locator::Purpose;
 use medveil_scratch::SpillStore;
 use medveil_table::StoredTable;
 
 use crate::error::DatasetError;
 use crate::request::Request;
-use crate::source::{Sources, cache_heads};
+use crate::source::{Source, Sources, cache_heads};
 use crate::study_record::StudyRecord;
 use crate::terms::FileTerms;
+use crate::trial::{SourceKey, TrialCache};
 use crate::{cluster, limits};
 
 /// Files that can be released together.
@@ -36,9 +38,21 @@ impl<'a> Inputs<'a> {
         Ok(Inputs { request, sources, record, job })
     }
 
+    /// In a trial of tables alone: its cache, and how the stages see the sources.
+    pub(super) fn cache(&self) -> Option<(&'a TrialCache, Vec<SourceKey>)> {
+        let hints =
+            |source: &Source| FileTerms::new(self.request, source, self.job).job(self.job).hints;
+        Some((self.request.trial?.cache, SourceKey::of_all(&self.sources.files, hints)?))
+    }
+
     /// Lets each table be read once for all passes before its release. What exceeds an eighth of
-    /// the memory for caches waits in an encrypted file in `folder`.
+    /// the memory for caches waits in an encrypted file in `folder`. A trial has its own store.
     pub(super) fn storing_tables_in(self, folder: &Path) -> Result<Self, DatasetError> {
+        if let Some(trial) = self.request.trial {
+            let sources = &mut self.sources.files;
+            trial.cache.tables().attach(self.request, sources, Purpose::Release, self.job)?;
+            return Ok(self);
+        }
         let store = SpillStore::new(self.job.cache_memory() / 8, folder)
             .map(Arc::new)
             .map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;

@@ -21,6 +21,7 @@ mod release;
 mod schema;
 
 use std::path::Path;
+use std::sync::Arc;
 
 use medveil_deid_core::job::Job;
 use medveil_schema::locator::Purpose;
@@ -153,9 +154,9 @@ pub(crate) fn propose(
     record: Option<&StudyRecord>,
     cache: &mut TableCache,
     job: &Job<'_>,
-) -> Result<(SchemaDecision, TableSamples), DatasetError> {
+) -> Result<(SchemaDecision, Arc<TableSamples>), DatasetError> {
     let inputs = Inputs::new(request, sources, record, job)?;
-    cache.attach(request, &mut inputs.sources.files, job)?;
+    cache.attach(request, &mut inputs.sources.files, Purpose::Review, job)?;
     let Profile { mut inputs, inference, samples } = Profile::new(inputs, Purpose::Review)?;
     let decision = schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Propose)?;
     Ok((decision, samples))

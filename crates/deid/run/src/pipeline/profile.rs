@@ -1,5 +1,7 @@
 //! Stage 2: samples every table.
 
+use std::sync::Arc;
+
 use medveil_schema::Inference;
 use medveil_schema::locator::Purpose;
 
@@ -7,9 +9,10 @@ use super::inputs::Inputs;
 use crate::check::TableSamples;
 use crate::error::DatasetError;
 use crate::schema::InputTables;
-use crate::source::Source;
-use crate::source_dictionary::variables::VariableSearch;
+use crate::source::{Source, open};
+use crate::source_dictionary::variables::{VariableSearch, is_named_by};
 use crate::terms::FileTerms;
+use crate::trial::{KeptProfile, ProfileKey};
 
 /// The inputs with the evidence about their columns.
 pub(super) struct Profile<'a> {
@@ -17,40 +20,84 @@ pub(super) struct Profile<'a> {
     /// `None` if the run is given a complete schema, or reads selected records.
     pub(super) inference: Option<Inference>,
     /// The values with which the release is compared.
-    pub(super) samples: TableSamples,
+    pub(super) samples: Arc<TableSamples>,
 }
 
 impl<'a> Profile<'a> {
-    pub(super) fn new(inputs: Inputs<'a>, purpose: Purpose) -> Result<Self, DatasetError> {
-        let (request, job) = (inputs.request, inputs.job);
+    pub(super) fn new(mut inputs: Inputs<'a>, purpose: Purpose) -> Result<Self, DatasetError> {
+        let request = inputs.request;
         // A run that has withheld an unreadable file starts again, with the same sources.
         for source in &mut inputs.sources.files {
             source.located = None;
             source.shape = None;
         }
         let is_given = request.study.extract().is_some_and(|given| given.is_final());
-        let mut samples = TableSamples::default();
-        let inference = if !is_given && !request.is_partial() {
-            // A review may question any entry, so it guesses them all.
-            let confirmed = request.study.extract().map(|extract| extract.schema());
-            let confirmed = confirmed.filter(|_| purpose == Purpose::Release);
-            let tables =
-                InputTables::of_run(request, &inputs.sources.files, job).trusting(confirmed);
-            let mut inference = tables.profile(&mut |file, profile| samples.add(file, profile))?;
-            let given = request.study.extract().map(|extract| extract.schema().described_tables());
-            let search = VariableSearch {
-                purpose,
-                confirmed,
-                plan: Some(request.plan),
-                given: given.as_deref().unwrap_or_default(),
-                remembered: inputs.record.map(|record| record.dictionary()).unwrap_or_default(),
-            };
-            let own_job = |source: &Source| FileTerms::new(request, source, job).job(job);
-            search.run(&mut inputs.sources.files, &own_job, &mut inference, &mut samples)?;
-            Some(inference)
-        } else {
-            None
+        if is_given || request.is_partial() {
+            return Ok(Profile { inputs, inference: None, samples: Arc::default() });
+        }
+        let Some((cache, sources)) = inputs.cache() else {
+            let (inference, samples) = sample(&mut inputs, purpose)?;
+            return Ok(Profile { inputs, inference: Some(inference), samples: Arc::new(samples) });
         };
-        Ok(Profile { inputs, inference, samples })
+
+        let key = ProfileKey {
+            sources,
+            given: request.study.extract().map(|extract| extract.schema().clone()),
+            remembered: inputs
+                .record
+                .map(|record| record.dictionary().to_vec())
+                .unwrap_or_default(),
+            named_headers: named_headers(&inputs)?,
+        };
+        let kept = cache.profile.get_or_try(key, |_| {
+            let (inference, samples) = sample(&mut inputs, purpose)?;
+            let (samples, sources) = (Arc::new(samples), inputs.sources.files.clone());
+            Ok::<_, DatasetError>(KeptProfile { inference, samples, sources })
+        })?;
+        for (source, sampled) in inputs.sources.files.iter_mut().zip(&kept.sources) {
+            source.located.clone_from(&sampled.located);
+            source.shape.clone_from(&sampled.shape);
+        }
+        let inference = Some(kept.inference.clone());
+        Ok(Profile { inputs, inference, samples: Arc::clone(&kept.samples) })
     }
+}
+
+/// Reads every table, and notes in its source where the variables are.
+fn sample(
+    inputs: &mut Inputs<'_>,
+    purpose: Purpose,
+) -> Result<(Inference, TableSamples), DatasetError> {
+    let (request, job) = (inputs.request, inputs.job);
+    let mut samples = TableSamples::default();
+    // A review may question any entry, so it guesses them all.
+    let confirmed = request.study.extract().map(|extract| extract.schema());
+    let confirmed = confirmed.filter(|_| purpose == Purpose::Release);
+    let tables = InputTables::of_run(request, &inputs.sources.files, job).trusting(confirmed);
+    let mut inference = tables.profile(&mut |file, profile| samples.add(file, profile))?;
+
+    let given = request.study.extract().map(|extract| extract.schema().described_tables());
+    let search = VariableSearch {
+        purpose,
+        confirmed,
+        plan: Some(request.plan),
+        given: given.as_deref().unwrap_or_default(),
+        remembered: inputs.record.map(|record| record.dictionary()).unwrap_or_default(),
+    };
+    let own_job = |source: &Source| FileTerms::new(request, source, job).job(job);
+    search.run(&mut inputs.sources.files, &own_job, &mut inference, &mut samples)?;
+    Ok((inference, samples))
+}
+
+/// All that the search for variables asks of the plan.
+fn named_headers(inputs: &Inputs<'_>) -> Result<Vec<Vec<bool>>, DatasetError> {
+    let (request, job) = (inputs.request, inputs.job);
+    let of_source = |source: &Source| {
+        let job = &FileTerms::new(request, source, job).job(job);
+        // The pass that reads a malformed table reports its fault.
+        let headers = medveil_table::names(open(source)?, job).unwrap_or_default();
+        let is_named = |header: &String| is_named_by(request.plan, source, header);
+        Ok(headers.iter().map(is_named).collect())
+    };
+    inputs.sources.files.iter().map(of_source).collect()
 }

@@ -18,6 +18,7 @@ pub(super) fn seal(
     let Check { schema, folder, report, mut files, assessments, linked, earlier, details, .. } =
         check;
     let request = &schema.request();
+    let is_written = request.writes(&schema.sources.files);
     registered::bind(&mut files, &schema.sources.files, request.study, schema.job)?;
     let by_file = |figures: &dyn Fn(&Assessment) -> Value| {
         let entries = assessments.iter().map(|(name, found)| (name.clone(), figures(found)));
@@ -53,12 +54,15 @@ pub(super) fn seal(
     let sources = &schema.sources.files;
     let (job, documents) = (schema.job, (&receipt, &report, &check.measurement));
     // A recorded delivery must reach the disk, which can work meanwhile.
-    let (synced, searched) = stage::sync_during(record.map(|_| folder), job.threads, || {
+    let to_sync = (record.is_some() && is_written).then_some(folder);
+    let (synced, searched) = stage::sync_during(to_sync, job.threads, || {
         residual::check(request.plan, &schema.extract, sources, folder, documents, job)
     });
     searched?;
-    decisions::write(&check.decisions, request.study, folder)?;
-    verify::check_if_asked(request, sources, (folder, &files, &check.decisions.root), job)?;
+    if is_written {
+        decisions::write(&check.decisions, request.study, folder)?;
+        verify::check_if_asked(request, sources, (folder, &files, &check.decisions.root), job)?;
+    }
     synced.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;
     let (risk, utility) = (by_file(&Assessment::risk_json), by_file(&Assessment::utility_json));
     let released = Released {
@@ -72,7 +76,12 @@ pub(super) fn seal(
         image_origins: details.image_origins,
         unused: details.unused_rules,
     };
-    Ok(RunOutcome { released, measurement: check.measurement, delivered: check.delivered })
+    Ok(RunOutcome {
+        released,
+        measurement: check.measurement,
+        delivered: check.delivered,
+        is_written,
+    })
 }
 
 /// The utility figures without the columns that are kept or removed as a whole. The rules say all

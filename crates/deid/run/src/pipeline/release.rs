@@ -99,7 +99,9 @@ impl<'a> Release<'a> {
         let mut dictionary =
             DataDictionary::new(request.plan, request.study, model, request.language);
         let mut listing = FileListing::new(&schema.sources.files);
-        if recoding.unrehearsed_target.is_none() && !may_grow_classes(schema) {
+        let is_written = request.writes(&schema.sources.files);
+        let is_last = recoding.unrehearsed_target.is_none() && !may_grow_classes(schema);
+        if is_last && request.trial.is_none() {
             let stored = schema.sources.files.iter().flat_map(|source| &source.stored);
             stored.for_each(|table| table.free_when_written());
         }
@@ -118,13 +120,15 @@ impl<'a> Release<'a> {
         }
         crate::record_store::check(schema.extract.index().identifiers())?;
         // A recorded delivery must reach the disk, which can work while the risk is measured.
-        let to_sync = schema.is_recorded.then_some(folder);
+        let to_sync = (schema.is_recorded && is_written).then_some(folder);
         let (synced, release) =
             crate::stage::sync_during(to_sync, schema.job.threads, || writer.finish(listing));
         let release = release?;
         synced.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;
         let traits = release.recoding.as_ref().map_or(&[][..], LocalRecoding::traits);
-        dictionary.write(folder, &release.reports, &release.measurement, traits)?;
+        if is_written {
+            dictionary.write(folder, &release.reports, &release.measurement, traits)?;
+        }
         if let Some((crosswalk, index)) = request.study.crosswalk().zip(request.study.patients()) {
             crosswalk.complete(index);
         }
@@ -229,6 +233,7 @@ struct ReleaseWriter<'a> {
     recorder: Recorder,
     least_class: Option<u64>,
     folder: &'a Path,
+    is_written: bool,
     tracking: PatientTracking,
     flattened: FlatRecords,
     account: Account<'a>,
@@ -269,6 +274,7 @@ impl<'a> ReleaseWriter<'a> {
             recorder,
             least_class,
             folder,
+            is_written: schema.request().writes(&schema.sources.files),
             tracking: PatientTracking::new(&schema.request(), schema.sources.files.len()),
             columns: BTreeSet::new(),
             used_rules: BTreeSet::new(),
@@ -297,16 +303,26 @@ impl<'a> ReleaseWriter<'a> {
         }
         let counted = self.tracking == PatientTracking::CountRecords;
         let least_class = self.least_class;
-        let recorder = Some(&self.recorder);
-        let beside =
-            TableContext { counted, least_class, recorder, ..bound.tables.beside(at, source) };
+        let recorder = self.is_written.then_some(&self.recorder);
+        let observer = request.trial.map(|trial| trial.observer);
+        observer.inspect(|observer| observer.begin_table(&source.name));
+        let place = self.is_written.then_some(place);
+        let beside = TableContext {
+            counted,
+            least_class,
+            recorder,
+            observer,
+            ..bound.tables.beside(at, source)
+        };
         let protection = Protection {
             generalisation: local.as_mut().and_then(|all| all.take(&source.name)),
             ties: (self.tracking == PatientTracking::FollowPatients)
                 .then_some(&bound.earlier.ties[..]),
         };
         let mut outcome = tables::release(request, source, &terms, beside, protection, place, job)?;
-        self.recorder.end_file(&source.name, &decisions::of_table(&outcome));
+        if let Some(recorder) = recorder {
+            recorder.end_file(&source.name, &decisions::of_table(&outcome));
+        }
         check_pseudonyms(&mut self.pseudonyms, source, &outcome)?;
         self.joins.observe(&schema.findings, &source.name, &outcome, request.study);
         bound.tables.shared.leave_out(take(&mut outcome.left_out));

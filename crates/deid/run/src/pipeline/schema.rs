@@ -19,9 +19,11 @@ use crate::needs::files::{keep_unlisted, may_link};
 use crate::needs::unmet::Offer;
 use crate::packing::Packing;
 use crate::request::Request;
-use crate::schema::InputTables;
+use crate::schema::{IndexTerms, InputTables};
 use crate::source::{Source, Sources};
 use crate::source_dictionary::{self, FittedDictionary, variables};
+use crate::study_record::EarlierDays;
+use crate::trial::{IndexKey, KeptIndex};
 use crate::{cluster, identity, note_files, refusals, residual, study_record};
 
 /// All that a run knows of its input. Later stages only read it.
@@ -185,20 +187,20 @@ fn extract(
     findings: &CheckFindings,
 ) -> Result<(Extract, Vec<Warning>), DatasetError> {
     let (request, sources) = (inputs.request, &inputs.sources.files);
-    let is_local = cluster::of(sources).is_none();
-    let tables = InputTables::of_run(request, sources, inputs.job).spilling_identifiers(is_local);
+
     let nothing = Extract::default();
     let given = request.study.extract().map_or(&nothing, |given| &**given);
     let questions = findings.open_questions();
     let is_whole = !request.is_partial() && !sources.iter().any(|source| source.in_parts);
-    let mut index = if is_whole {
-        index(inputs, &tables, &model)?
+    let items = crate::meaning::derived_items(request);
+    let (index, conflicts) = if is_whole {
+        whole_index(inputs, &mut model)?
     } else {
         let index = request.study.extract().map(|given| given.index().record_local());
-        index.unwrap_or_default()
+        let mut index = index.unwrap_or_default();
+        let conflicts = crate::meaning::complete(&mut model, &mut index, items);
+        (index, conflicts)
     };
-    let conflicts =
-        crate::meaning::complete(&mut model, &mut index, crate::meaning::derived_items(request));
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
     let renamed = sources
         .iter()
@@ -222,24 +224,49 @@ fn extract(
     Ok((extract, conflicts))
 }
 
-/// Reads all rows for the patients, their identifiers and the joins.
-fn index(
+/// The index of all rows, and the conflicts of what they add to the `model`.
+fn whole_index(
     inputs: &Inputs<'_>,
-    tables: &InputTables<'_>,
-    model: &Model,
-) -> Result<Index, DatasetError> {
-    let sources = &inputs.sources.files;
-    let mut indexer = tables.index(model, Some(inputs.request.plan))?;
-    residual::collect(sources, indexer.identifiers(), inputs.job)?;
-    match cluster::of(sources) {
-        Some(cluster) => share_index(cluster, sources, model).map_err(cluster::failed)?,
-        None => crate::record_store::complete(indexer.identifiers(), inputs.job)?,
-    }
-    let index = match inputs.record {
-        Some(record) => record.finish_index(indexer, inputs.request.study, model),
-        None => study_record::finish_for_check(indexer, inputs.request.study),
+    model: &mut Model,
+) -> Result<(Index, Vec<Warning>), DatasetError> {
+    let (request, sources) = (inputs.request, &inputs.sources.files);
+    let is_local = cluster::of(sources).is_none();
+    let tables = InputTables::of_run(request, sources, inputs.job).spilling_identifiers(is_local);
+    let terms = tables.index_terms(model, Some(request.plan));
+    let items = crate::meaning::derived_items(request);
+    let earlier_days = inputs.record.map(|record| record.earlier_days(model));
+    let read = |model: &mut Model, terms: &IndexTerms, earlier_days: Option<&EarlierDays>| {
+        let mut indexer = tables.index_by(model, terms)?;
+        residual::collect(sources, indexer.identifiers(), inputs.job)?;
+        match cluster::of(sources) {
+            Some(cluster) => share_index(cluster, sources, model).map_err(cluster::failed)?,
+            None => crate::record_store::complete(indexer.identifiers(), inputs.job)?,
+        }
+        let mut index = match earlier_days {
+            Some(days) => days.finish(indexer, request.study),
+            None => study_record::finish_for_check(indexer, request.study),
+        };
+        let conflicts = crate::meaning::complete(model, &mut index, items);
+        Ok::<_, DatasetError>((index, conflicts))
     };
-    Ok(index)
+
+    let (index, conflicts) = match inputs.cache() {
+        None => read(model, &terms, earlier_days.as_ref())?,
+        Some((cache, sources)) => {
+            let key = IndexKey { sources, model: model.clone(), terms, items, earlier_days };
+            let kept = cache.index.get_or_try(key, |key| {
+                let mut model = key.model.clone();
+                let (index, conflicts) = read(&mut model, &key.terms, key.earlier_days.as_ref())?;
+                Ok::<_, DatasetError>(KeptIndex { model, index: index.into_shared(), conflicts })
+            })?;
+            model.clone_from(&kept.model);
+            (kept.index.shared_copy(), kept.conflicts.clone())
+        }
+    };
+    if let Some(record) = inputs.record {
+        record.note_common_days(&index, request.study);
+    }
+    Ok((index, conflicts))
 }
 
 /// Completes the part of the index that stays on the cluster.

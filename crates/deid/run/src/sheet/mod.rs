@@ -41,7 +41,6 @@ mod series;
 mod traits;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use medveil_errors::message;
 use medveil_schema::{Column, Form, Schema, StatedLayout, Table};
@@ -56,6 +55,7 @@ pub use self::import::ReturnedSheet;
 pub use self::lines::Bulk;
 pub(crate) use self::open::OpenColumns;
 pub use self::patient_rows::SamplePatients;
+pub use self::preview::excerpt;
 pub use self::traits::{PersonalTrait, TraitLine};
 use crate::check::Question;
 pub use crate::table_cache::TableCache;
@@ -187,9 +187,6 @@ pub struct Entry {
 pub struct Example {
     pub input: String,
     pub output: String,
-    /// The whole row before local recoding, by which it can be found in a release.
-    #[serde(skip)]
-    pub row: Arc<[String]>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

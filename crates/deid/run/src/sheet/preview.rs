@@ -85,21 +85,17 @@ impl ExamplePreview {
             Ok(output) => (output, None),
             Err(error) => (Vec::new(), Some(error)),
         };
-        let output: Vec<Arc<[String]>> = output.into_iter().map(Arc::from).collect();
+
         let examples = |at: usize| {
             let mut seen = BTreeSet::from([""]);
             let rows = input.iter().enumerate().filter(|(_, cells)| seen.insert(cells[at]));
             let example = |(row, cells): (usize, &Vec<&str>)| Example {
                 input: excerpt(cells[at]),
                 output: output.get(row).map_or_else(|| "?".into(), |cells| excerpt(&cells[at])),
-                row: output.get(row).cloned().unwrap_or_default(),
             };
             let disputed = self.dispute(table, at).filter(|_| !table.columns[at].is_overruled());
-            let disputed = disputed.map(|dispute| Example {
-                input: excerpt(&dispute.cell),
-                output: "?".into(),
-                row: Arc::default(),
-            });
+            let disputed = disputed
+                .map(|dispute| Example { input: excerpt(&dispute.cell), output: "?".into() });
             disputed.into_iter().chain(rows.map(example)).take(EXAMPLES).collect()
         };
         ((0..table.columns.len()).map(examples).collect(), error)
@@ -171,7 +167,8 @@ pub(super) fn to_csv<S: AsRef<str>>(rows: impl Iterator<Item = impl AsRef<[S]>>)
     text
 }
 
-fn excerpt(text: &str) -> String {
+/// The beginning of a cell, as an example shows it.
+pub fn excerpt(text: &str) -> String {
     let shown = text.chars().take(LENGTH).map(|c| if c.is_control() { ' ' } else { c });
     shown.chain(text.chars().nth(LENGTH).map(|_| '…')).collect()
 }

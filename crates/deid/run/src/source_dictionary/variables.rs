@@ -50,9 +50,7 @@ impl VariableSearch<'_> {
         for (source, (entry, delivered)) in tables.iter_mut().zip(&entries) {
             let mut clues = clues.remove(&source.name).unwrap_or_default();
             if let Some(plan) = self.plan {
-                clues.leave_alone(&|header| {
-                    plan.rule_in_table(&source.name, header, None).is_some()
-                });
+                clues.leave_alone(&|header| is_named_by(plan, source, header));
             }
             let mut locator = Locator::new(&clues, entry, is_closed(entry), self.purpose);
             locator.recall(delivered.as_ref());
@@ -105,6 +103,11 @@ impl VariableSearch<'_> {
         });
         entries.zip(delivered).collect()
     }
+}
+
+/// Whether a rule names a header. Its column then stays a plain one.
+pub(crate) fn is_named_by(plan: &Plan, source: &Source, header: &str) -> bool {
+    plan.rule_in_table(&source.name, header, None).is_some()
 }
 
 /// Gives each entry of a decided schema the place and notation with which it was profiled.

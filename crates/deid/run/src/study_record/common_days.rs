@@ -30,23 +30,33 @@ pub(crate) fn finish_for_check(indexer: Indexer, study: &Study) -> Index {
     indexer.finish_with(|column, day| !tags.is_empty() && tags.contains(&tag(&prf, column, day)))
 }
 
-/// Completes the index of a new release, with the common days of the earlier ones.
-pub(super) fn finish(
-    indexer: Indexer,
-    study: &Study,
-    record: &StoredRecord,
-    schema: &Schema,
-) -> Index {
-    if record.common_days.is_empty() {
-        return indexer.finish();
+/// The days that were common in a study's earlier releases.
+#[derive(Default, PartialEq)]
+pub(crate) struct EarlierDays {
+    tags: BTreeSet<String>,
+    /// By the name of each column of dates in the new release.
+    readings: BTreeMap<String, DayReadings>,
+}
+
+impl EarlierDays {
+    pub(super) fn new(record: &StoredRecord, schema: &Schema) -> EarlierDays {
+        if record.common_days.is_empty() {
+            return EarlierDays::default();
+        }
+        let readings = readings(record, schema).into_iter();
+        let readings = readings.map(|(column, all)| (column.to_owned(), all)).collect();
+        EarlierDays { tags: record.common_days.clone(), readings }
     }
-    let (prf, readings) = (study.prf(PURPOSE), readings(record, schema));
-    indexer.finish_with(|column, day| {
-        readings.get(column).into_iter().flatten().any(|(header, days)| {
-            day.shifted(*days)
-                .is_some_and(|day| record.common_days.contains(&tag(&prf, header, day)))
+
+    /// Completes the index of the new release.
+    pub(crate) fn finish(&self, indexer: Indexer, study: &Study) -> Index {
+        let prf = study.prf(PURPOSE);
+        indexer.finish_with(|column, day| {
+            self.readings.get(column).into_iter().flatten().any(|(header, days)| {
+                day.shifted(*days).is_some_and(|day| self.tags.contains(&tag(&prf, header, day)))
+            })
         })
-    })
+    }
 }
 
 /// What the record tells of the common days of each table, by its file.

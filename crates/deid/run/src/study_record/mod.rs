@@ -52,12 +52,12 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use medveil_deid_core::receipt::{COMMON_DAYS, Receipt};
 use medveil_deid_core::study::{Handover, Study};
 use medveil_errors::{Message, phrase};
-use medveil_schema::{Index, Indexer, Inference, Schema, Table};
+use medveil_schema::{Index, Inference, Schema, Table};
 use serde_json::{Value, json};
 
 use self::choices::{DIGITS_KEY, ReleaseChoices};
 pub use self::commit::{deliver_trial, trial_delivery};
-pub(crate) use self::common_days::finish_for_check;
+pub(crate) use self::common_days::{EarlierDays, finish_for_check};
 use self::file::{RecordFile, RecordState};
 use self::history::StoredDelivery;
 pub use self::history::{Delivery, StudyHistory};
@@ -169,15 +169,18 @@ impl StudyRecord {
         self.followed().dictionary = dictionary;
     }
 
-    /// Completes the index, with the days that were common in earlier releases.
-    pub(crate) fn finish_index(&self, indexer: Indexer, study: &Study, schema: &Schema) -> Index {
-        let index = common_days::finish(indexer, study, &self.record, schema);
+    /// The days that were common in earlier releases, for the index of this schema.
+    pub(crate) fn earlier_days(&self, schema: &Schema) -> EarlierDays {
+        EarlierDays::new(&self.record, schema)
+    }
+
+    /// Notes the common days of this release, for the later ones.
+    pub(crate) fn note_common_days(&self, index: &Index, study: &Study) {
         let columns: Vec<String> =
             index.recalled_columns().iter().map(|column| differences::name(column)).collect();
         let mut followed = self.followed();
         followed.notes.extend(schema::note(&columns, phrase!("shared days", "多名患者相同的日期")));
-        followed.common_days.extend(common_days::tags(&index, study));
-        index
+        followed.common_days.extend(common_days::tags(index, study));
     }
 
     /// Adds what `--earlier` and `verify --raw` need beyond the schema.

@@ -62,6 +62,7 @@ pub(super) fn check(
         time: "",
         language: Language::En,
         settled: &Settled::of_receipt(receipt),
+        trial: None,
     };
 
     // Each value of another export would be a finding of its own, and hide the cause.

@@ -58,6 +58,7 @@ impl Folder {
             time: "",
             language: Language::En,
             settled: &BTreeMap::new(),
+            trial: None,
         };
         let out = self.0.path().join("out");
         let released = dataset::deidentify(&request, &out, true, &job())?;

@@ -40,6 +40,7 @@ fn release(input: &Path, progress: &(dyn Fn(u64) + Sync)) -> Result<(), DatasetE
         time: "",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     let never = AtomicBool::new(false);
     let job = Job { memory: 1 << 16, progress, ..runs::job(&never) };

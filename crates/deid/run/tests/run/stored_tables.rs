@@ -221,6 +221,7 @@ fn release(
         time: "",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     deidentify(&request, out, false, job)
 }

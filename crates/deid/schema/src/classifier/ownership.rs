@@ -7,6 +7,7 @@ use crate::profile::ColumnProfile;
 use crate::sample::Map;
 
 /// The sampled rows of a column, in which equal values have equal codes. A missing one has none.
+#[derive(Clone)]
 pub(crate) struct RowCodes(Vec<u16>);
 
 /// How the sampled values of a column fall on patients.

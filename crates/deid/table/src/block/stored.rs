@@ -17,9 +17,11 @@ use super::encoded::{BlockOrigin, ColumnBlock};
 use super::extent::ReadExtent;
 use super::forms::BlockForms;
 
-/// One table during one run. It is empty until a pass has read the whole file.
+/// One table during one run, or several trials. It is empty until a pass has read the whole file.
 pub struct StoredTable {
     store: Arc<SpillStore>,
+    /// Where the results of actions wait.
+    action_store: Mutex<Arc<SpillStore>>,
     /// The key of the leaves in the Merkle tree of the input.
     pub(crate) leaf_key: Prf,
     pub(crate) extent: ReadExtent,
@@ -58,6 +60,7 @@ impl StoredTable {
     pub fn new(store: &Arc<SpillStore>, leaf_key: Prf, job: &Job<'_>) -> StoredTable {
         let (store, settings) = (Arc::clone(store), settings(job));
         StoredTable {
+            action_store: Mutex::new(Arc::clone(&store)),
             store,
             leaf_key,
             extent: ReadExtent::CellsAndLeaves,
@@ -78,6 +81,29 @@ impl StoredTable {
     /// same memory. Any later pass reads the file again.
     pub fn free_when_written(&self) {
         self.is_written_once.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether it has the blocks that `other` would get from the same file.
+    pub fn is_like(&self, other: &StoredTable) -> bool {
+        let has_same_leaves =
+            !self.extent.has_leaves() || self.leaf_key.tag(&[]) == other.leaf_key.tag(&[]);
+        self.settings == other.settings && self.extent == other.extent && has_same_leaves
+    }
+
+    /// Prepares it for another plan: the results of actions go, and new ones wait in `store`.
+    pub fn forget_actions(&self, store: &Arc<SpillStore>) {
+        *self.action_store.lock().unwrap_or_else(PoisonError::into_inner) = Arc::clone(store);
+        for block in self.blocks().unwrap_or_default() {
+            let mut kept = block.kept.lock().unwrap_or_else(PoisonError::into_inner);
+            if let Some((_, cache)) = &mut *kept {
+                *cache = self.new_cache();
+            }
+        }
+    }
+
+    fn new_cache(&self) -> Arc<ActionCache> {
+        let store = self.action_store.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::new(ActionCache::new(Arc::clone(&store)))
     }
 
     /// Whether it can stand in for reading the file with these settings.
@@ -118,7 +144,7 @@ impl StoredTable {
                 forms: self.store.put(borsh::to_vec(&*block.forms)?).map_err(failed)?,
             }
         };
-        let cache = Arc::new(ActionCache::new(Arc::clone(&self.store)));
+        let cache = self.new_cache();
         block.cache = Some(Arc::clone(&cache));
         Ok(StoredBlock {
             origin: block.origin.clone(),

@@ -29,6 +29,7 @@ use crate::execute::{BlockSelection, transform};
 use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::linkage::{PatientFollower, Tie, patient_columns};
 use crate::linking::RiskFeed;
+use crate::observer::ReleasedBlock;
 use crate::outcome::TableOutcome;
 use crate::reader::TableReader;
 use crate::shared_facts::{SharedFacts, TableContext, Terms, left_out};
@@ -230,6 +231,16 @@ impl<'a> BlockExecutor<'a> {
         let columns = done.coded_columns(binding, rows, hidden, |_| true);
         let accounts = block.accounts(&columns);
         let part = assess::assess(&self.spec, &self.followed, (binding, rows), known, &columns);
+        if let Some((observer, model)) = beside.observer.zip(binding.model.as_ref()) {
+            observer.add(&ReleasedBlock {
+                table: &model.table,
+                first,
+                columns: &columns,
+                is_recoded: binding.columns.iter().map(|column| column.level > 0).collect(),
+                dropped: &done.dropped,
+                patients: people,
+            });
+        }
         if let Some(linking) = &self.linking {
             linking.add(binding, rows, known, columns);
         }

@@ -143,6 +143,7 @@ impl Export {
             time: "",
             language: Language::En,
             settled: &BTreeMap::new(),
+            trial: None,
         };
         let sheet = Sheet::new(&request, &job()).unwrap();
         let mut edit = sheet.edit("Li").unwrap();

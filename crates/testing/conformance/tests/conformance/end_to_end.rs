@@ -55,6 +55,7 @@ impl Release {
             time: "",
             language: Language::En,
             settled: &BTreeMap::new(),
+            trial: None,
         };
         let released =
             with_job(|job| deidentify(&request, &folder.path().join("release"), false, job));

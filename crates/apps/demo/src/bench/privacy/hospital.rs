@@ -107,6 +107,7 @@ impl Hospital {
             time: "",
             language: medveil_deid_core::detect::Language::En,
             settled: &BTreeMap::new(),
+            trial: None,
         };
         let cancelled = AtomicBool::new(false);
         let done = dataset::deidentify_and_approve(

@@ -131,6 +131,7 @@ impl Forgery<'_> {
             time: "",
             language: Language::En,
             settled: &BTreeMap::new(),
+            trial: None,
         };
         let (folder, cancelled) = (self.folder.path(), AtomicBool::new(false));
         let decisions = self.sealed();

@@ -133,6 +133,7 @@ pub fn try_outcome(
         time: "",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     deidentify_and_approve(&request, out, false, job, &mut |_, _| Ok(()))
 }

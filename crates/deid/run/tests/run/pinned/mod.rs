@@ -117,6 +117,7 @@ fn release(plan: &str, raw: &Path, out: &Path) -> bool {
         time: "",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     match deidentify(&request, out, false, &runs::job(&AtomicBool::new(false))) {
         Err(DatasetError::Refused { .. } | DatasetError::Table { .. }) => false,
