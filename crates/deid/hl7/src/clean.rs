@@ -23,7 +23,7 @@ use crate::fields::MessageFields;
 use crate::flat::Flattener;
 use crate::letters::Letters;
 use crate::message::{Line, MARK, Message, is_of_batch, line_ends};
-use crate::named::named;
+
 use crate::notices::Notices;
 use crate::observation::OwnIdentifiers;
 use crate::people::{self, Person, Seen};
@@ -227,9 +227,7 @@ impl Executor {
         if let Some(reason) = scratch.people.iter().filter_map(|seen| self.reason(&seen.id)).min() {
             return Ok(Some(reason));
         }
-        if self.rules.actions.iter().any(|action| action.cleans_text) {
-            record.tell(|| named(message, lines));
-        }
+
         scratch.occurrences.clear();
         scratch.occurrences.resize(self.rules.actions.len(), 0);
         let subject = match scratch.people.first() {
@@ -286,8 +284,11 @@ impl Executor {
                     walk.copy(line.end);
                     segments.push(first..walk.out.len());
                     let seen = &mut walk.scratch.people[patients];
-                    if seen.released_segment != walk.out[first..] {
-                        seen.kept = kept::fields(message, line, &walk.out[first..]);
+                    // The messages of a patient often stand together.
+                    if seen.cleaned_segment != walk.out[first..] {
+                        walk.out[first..].clone_into(&mut seen.cleaned_segment);
+                        seen.kept = kept::fields(message, line, &seen.cleaned_segment);
+                        seen.released_segment.clear();
                     }
                     patients += 1;
                 }
@@ -304,20 +305,21 @@ impl Executor {
         scratch.flat.add_events(message, out, start, &scratch.people);
         for (patient, range) in segments.into_iter().enumerate().rev() {
             let seen = &mut scratch.people[patient];
-            let recode = |recoder| recode::patient(message, &out[range.clone()], &seen.id, recoder);
-            let recoded = self.recoder.as_ref().map(recode);
-            let segment = recoded.as_deref().unwrap_or(&out[range.clone()]);
-            // The messages of a patient often stand together.
-            if seen.released_segment != segment {
-                segment.clone_into(&mut seen.released_segment);
-                let released = message.with_bytes(segment);
+            if seen.released_segment.is_empty() {
+                seen.released_segment = match &self.recoder {
+                    Some(recoder) => {
+                        recode::patient(message, &seen.cleaned_segment, &seen.id, recoder)
+                    }
+                    None => seen.cleaned_segment.clone(),
+                };
+                let released = message.with_bytes(&seen.released_segment);
                 seen.released = recode::attributes(&released);
                 if self.sink.is_some() {
                     scratch.flat.add_patient(seen, &released);
                 }
             }
-            if let Some(segment) = recoded {
-                out.splice(range, segment);
+            if self.recoder.is_some() {
+                out.splice(range, seen.released_segment.iter().copied());
             }
         }
         if let Some(repeats) = &self.repeats
@@ -327,7 +329,7 @@ impl Executor {
             let segments = lines.iter().filter(is_patient).zip(after);
             for (seen, (line, after)) in scratch.people.iter_mut().zip(segments) {
                 seen.kept = kept::fields(message, line, after);
-                seen.released_segment.clear();
+                seen.cleaned_segment.clear();
             }
             out.splice(start.., new);
         }
@@ -375,8 +377,15 @@ impl Executor {
         let seen = |line: &Line| {
             let (id, mention) = identity::look_up(message, line, self.rules.patients.as_deref());
             let raw = recode::attributes(&message.with_bytes(line.of(message.bytes)));
-            let (released, released_segment) = (Person::default(), Vec::new());
-            Seen { id, mention, raw, released, kept: 0, released_segment }
+            Seen {
+                id,
+                mention,
+                raw,
+                released: Person::default(),
+                kept: 0,
+                cleaned_segment: Vec::new(),
+                released_segment: Vec::new(),
+            }
         };
         scratch.people = lines.map(seen).collect();
     }

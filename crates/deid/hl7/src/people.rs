@@ -148,7 +148,9 @@ pub(crate) struct Seen {
     pub released: Person,
     /// The fields that keep an identifier: see [`crate::kept::fields`].
     pub kept: u32,
-    /// The segment from which `released` was read.
+    /// The PID segment after the rules, from which `kept` was read.
+    pub cleaned_segment: Vec<u8>,
+    /// The same after recoding, from which `released` was read; empty until that is done.
     pub released_segment: Vec<u8>,
 }
 

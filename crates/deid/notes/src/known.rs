@@ -40,6 +40,16 @@ pub struct Known {
     pub(crate) rules: Option<Box<SiteRules>>,
 }
 
+/// The values of a record in their order, each with its spellings.
+#[derive(Default)]
+pub struct Spellings(Vec<SpeltValue>);
+
+struct SpeltValue {
+    kind: Kind,
+    value: String,
+    spellings: Vec<(String, Entry)>,
+}
+
 /// A spelling to look for.
 #[derive(Clone, Copy, Debug)]
 struct Entry {
@@ -75,42 +85,30 @@ impl Known {
     /// Looks for these values. Those that identify nobody, and those too short to be told from
     /// other text, are left out.
     pub fn new<'a>(values: impl IntoIterator<Item = (Kind, &'a str)>) -> Known {
+        Known::with_spellings(values, &mut Spellings::default())
+    }
+
+    /// The same, with the spellings of the last call at hand. The records of one patient differ in
+    /// few values, such as the number of the visit.
+    pub fn with_spellings<'a>(
+        values: impl IntoIterator<Item = (Kind, &'a str)>,
+        recent: &mut Spellings,
+    ) -> Known {
+        let mut earlier = std::mem::take(&mut recent.0);
         let mut spellings: Vec<(String, Entry)> = Vec::new();
         let mut people = Names::default();
-        for (kind, value) in values {
+        for (index, (kind, value)) in values.into_iter().enumerate() {
             let value = value.trim();
-            let mut add = |text: &str, condition| {
-                let (variant, text) = (text != value, squeeze(text));
-                let least = if text.chars().any(is_han) { 2 } else { 3 };
-                if text.chars().count() >= least || condition == Condition::Title {
-                    spellings.push((text.into_owned(), Entry { kind, condition, variant }));
-                }
-            };
-            match kind {
-                Kind::PersonName => {
-                    people.push(value);
-                    names(value, &mut add);
-                }
-                Kind::BirthDate => dates(value, &mut add),
-                Kind::Address => addresses(value, &mut add),
-                Kind::Phone => {
-                    add(value, Condition::None);
-                    for code in ["+86", "0086", "86-", "+1"] {
-                        value
-                            .strip_prefix(code)
-                            .into_iter()
-                            .for_each(|local| add(local, Condition::None));
-                    }
-                }
-                Kind::Employer => add(value, Condition::None),
-                Kind::Institution if value.contains(|c| c == ' ' || is_han(c)) => {
-                    add(value, Condition::None)
-                }
-                _ if kind.class() == Class::DirectIdentifier && value.chars().count() >= 4 => {
-                    add(value, Condition::None)
-                }
-                _ => {}
+            if kind == Kind::PersonName {
+                people.push(value);
             }
+            let known = earlier.get_mut(index).filter(|own| own.kind == kind && own.value == value);
+            let own = match known {
+                Some(own) => std::mem::take(&mut own.spellings),
+                None => spell(kind, value),
+            };
+            spellings.extend_from_slice(&own);
+            recent.0.push(SpeltValue { kind, value: value.to_owned(), spellings: own });
         }
         let rank = |entry: &Entry| (entry.needs_title(), entry.variant);
         spellings.sort_by(|a, b| a.0.cmp(&b.0).then(rank(&a.1).cmp(&rank(&b.1))));
@@ -196,6 +194,39 @@ impl Known {
         });
         found
     }
+}
+
+/// The ways in which people write a value.
+fn spell(kind: Kind, value: &str) -> Vec<(String, Entry)> {
+    let mut spellings = Vec::new();
+    let mut add = |text: &str, condition| {
+        let (variant, text) = (text != value, squeeze(text));
+        let least = if text.chars().any(is_han) { 2 } else { 3 };
+        if text.chars().count() >= least || condition == Condition::Title {
+            spellings.push((text.into_owned(), Entry { kind, condition, variant }));
+        }
+    };
+    match kind {
+        Kind::PersonName => names(value, &mut add),
+        Kind::BirthDate => dates(value, &mut add),
+        Kind::Address => addresses(value, &mut add),
+        Kind::Phone => {
+            add(value, Condition::None);
+            let codes = ["+86", "0086", "86-", "+1"];
+            for local in codes.into_iter().filter_map(|code| value.strip_prefix(code)) {
+                add(local, Condition::None);
+            }
+        }
+        Kind::Employer => add(value, Condition::None),
+        Kind::Institution if value.contains(|c| c == ' ' || is_han(c)) => {
+            add(value, Condition::None)
+        }
+        _ if kind.class() == Class::DirectIdentifier && value.chars().count() >= 4 => {
+            add(value, Condition::None);
+        }
+        _ => {}
+    }
+    spellings
 }
 
 /// Titles behind a surname, beside those of physicians.

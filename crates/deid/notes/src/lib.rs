@@ -96,7 +96,7 @@ pub use demographics::{DEMOGRAPHICS, concerns_relative, without_age_thresholds};
 pub use facts::ages::age_band;
 pub use finding::{Finding, Layer};
 pub use informal::short_dates::Days;
-pub use known::Known;
+pub use known::{Known, Spellings};
 pub use language::{EnglishModel, LanguageModel};
 pub use lexicon::COMMON_WORDS;
 pub use markup::with_letters;

@@ -12,6 +12,7 @@ use super::{Left, SEEN, Stop, Walk};
 use crate::derivation::Context;
 use crate::escape;
 use crate::fault::Fault;
+use crate::named::named;
 use crate::required::NULL;
 use crate::rules::{Decision, Fate, Form, PartRule, SHORTEST};
 
@@ -114,6 +115,10 @@ impl Walk<'_, '_> {
         effects.reads_patient |= prepared.is_token;
         effects.is_unrepeatable |=
             !prepared.by_value || prepared.cost != (0, 0) || prepared.cleans_text;
+        if prepared.cleans_text {
+            // Many messages have no text, and need not name their people.
+            self.record.tell(|| named(self.message, self.lines));
+        }
         if let Some(effect) = self.line_of_report(action, at.start)? {
             return Ok(effect);
         }

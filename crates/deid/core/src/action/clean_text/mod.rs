@@ -15,8 +15,8 @@ use medveil_errors::Coded;
 use medveil_identifiers::kind_set::KindSet;
 use medveil_notes::{
     Cleaner, DEMOGRAPHICS, Days, EnglishModel, Finding, Key, Known, LanguageModel, Model, Note,
-    Replacement, StandIns, Surrogates, Tags, concerns_relative, find_mentions, keep_layout,
-    write_replaced,
+    Replacement, Spellings, StandIns, Surrogates, Tags, concerns_relative, find_mentions,
+    keep_layout, write_replaced,
 };
 use medveil_schema::{Hit, Identifiers, PatientRecord, PatientRecords};
 use serde::{Deserialize, Serialize};
@@ -500,13 +500,13 @@ fn is_name(kind: Kind) -> bool {
 fn known(told: &[(Kind, String)]) -> Arc<Known> {
     type Told = Vec<(Kind, String)>;
     thread_local! {
-        static LAST: RefCell<(Told, Arc<Known>)> =
-            RefCell::new((Vec::new(), Arc::new(Known::new([]))));
+        static LAST: RefCell<(Told, Arc<Known>, Spellings)> = RefCell::new((Vec::new(), Arc::new(Known::new([])), Spellings::default()));
     }
-    LAST.with_borrow_mut(|(names, known)| {
+    LAST.with_borrow_mut(|(names, known, spellings)| {
         if names.as_slice() != told {
-            *known = Arc::new(Known::new(told.iter().map(|(kind, text)| (*kind, text.as_str()))));
-            *names = told.to_vec();
+            let values = told.iter().map(|(kind, text)| (*kind, text.as_str()));
+            *known = Arc::new(Known::with_spellings(values, spellings));
+            told.clone_into(names);
         }
         Arc::clone(known)
     })
