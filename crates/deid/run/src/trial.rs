@@ -3,6 +3,7 @@
 //! A trial has the exact figures of its release. It reads only what has changed, and if all its
 //! inputs are tables, it writes nothing.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use medveil_deid_core::csv::dialect::Hints;
@@ -30,6 +31,9 @@ pub struct TrialCache {
     tables: Mutex<TableCache>,
     pub(crate) profile: LastResult<ProfileKey, KeptProfile>,
     pub(crate) index: LastResult<IndexKey, KeptIndex>,
+    /// Whether the first recoding of the last trial was within the limit on risk. The next one then
+    /// measures its own without a rehearsal.
+    pub(crate) first_try_held: AtomicBool,
 }
 
 /// The result of a stage, with all that it has depended on.
@@ -82,6 +86,7 @@ impl TrialCache {
         *self.tables() = TableCache::default();
         *lock(&self.profile.0) = None;
         *lock(&self.index.0) = None;
+        self.first_try_held.store(false, Ordering::Relaxed);
     }
 
     pub(crate) fn tables(&self) -> MutexGuard<'_, TableCache> {

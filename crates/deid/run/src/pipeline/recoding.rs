@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::identity;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::job::Job;
@@ -132,9 +133,13 @@ impl<'a> Recoding<'a> {
             .succession
             .keep_emptied(first, recoder.tables(), schema.extract.schema())
             .map_err(|error| fault_of_all(&schema.sources.files, error))?;
+        let first_try_held = request.trial.map(|trial| &trial.cache.first_try_held);
+        let has_held = first_try_held.is_some_and(|held| held.load(Ordering::Relaxed));
         let must_rehearse = rehearse == RehearsalPolicy::Always
             || cluster::of(&schema.sources.files).is_some()
-            || tightening.emptied().is_empty() && self.expects_tightening(recoder.tables());
+            || tightening.emptied().is_empty()
+                && !has_held
+                && self.expects_tightening(recoder.tables());
         let mut columns = schema.extract.schema().tables().iter().flat_map(|table| &table.columns);
         let has_states = columns.any(|column| column.is_changing_state() && !column.remove);
         tightening =
@@ -146,13 +151,16 @@ impl<'a> Recoding<'a> {
         };
         let mut local = self.recode(&mut recoder, &tightening)?;
         self.unrehearsed_target = (!must_rehearse && !local.has_dates()).then_some(most);
-        for _ in 0..MOST_REHEARSALS {
+        for rehearsal in 0..MOST_REHEARSALS {
             if self.unrehearsed_target.is_some() || !local.refusals().is_empty() {
                 break;
             }
             let needs_echo = |found: &Breakdown| tightening.needs_echo(&local, found, most);
             let limit = tightening.target(&local, most);
             let found = self.rehearse(&local, Linker::for_breakdown)?.breakdown(limit, &needs_echo);
+            if let Some(held) = first_try_held.filter(|_| rehearsal == 0) {
+                held.store(found.is_none(), Ordering::Relaxed);
+            }
             let is_within_limit = found.as_ref().is_some_and(|found| !found.grade.exceeds(most));
             let Some(next) = found.and_then(|found| tightening.next(&local, &found, most)) else {
                 break;

@@ -9,7 +9,7 @@ use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::csv::dialect::{Around, Hints};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
-use medveil_deid_core::merkle::Hash;
+use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::study::Prf;
 
 use super::action_cache::ActionCache;
@@ -29,6 +29,8 @@ pub struct StoredTable {
     settings: (Hints, usize),
     /// All blocks, and the counts of the rows between them that are no records.
     blocks: OnceLock<(Vec<StoredBlock>, Around)>,
+    /// The Merkle tree of the input, once a release has built it.
+    pub(crate) tree: OnceLock<Builder>,
     /// Whether the pass that writes the table may free its blocks, and whether it has begun to.
     is_written_once: AtomicBool,
     is_spent: AtomicBool,
@@ -66,6 +68,7 @@ impl StoredTable {
             extent: ReadExtent::CellsAndLeaves,
             settings,
             blocks: OnceLock::new(),
+            tree: OnceLock::new(),
             is_written_once: AtomicBool::new(false),
             is_spent: AtomicBool::new(false),
         }

@@ -22,7 +22,7 @@ use medveil_scratch::SpillStore;
 
 use crate::account::{ColumnAccount, FinalBlock, Reasons, count_rewritten};
 use crate::bind::Binding;
-use crate::block::{BlockOrigin, ColumnBlock};
+use crate::block::{BlockOrigin, ColumnBlock, StoredTable};
 use crate::contributions::{self, RecordCounter};
 use crate::copied_columns::{CopiedStretches, CopyTest};
 use crate::execute::{BlockSelection, transform};
@@ -87,6 +87,9 @@ pub(crate) struct BlockFigures {
 /// The sum of the figures of all blocks.
 pub(crate) struct TableTotals<'a> {
     tree: Builder,
+    /// It has the tree from an earlier pass, or else gets it.
+    stored: Option<&'a StoredTable>,
+    has_whole_tree: bool,
     records: u64,
     pub(crate) released: u64,
     /// The size of the records in the input.
@@ -143,14 +146,20 @@ impl<'a> BlockExecutor<'a> {
         &self,
         assessor: Assessor,
         header: Option<Hash>,
-        TableContext { scratch, recorder, file, .. }: TableContext<'s>,
+        terms: &Terms<'s>,
+        job: &Job<'_>,
     ) -> TableTotals<'s> {
-        let mut tree = Builder::new(self.terms.study.suite());
+        let TableContext { scratch, recorder, file, .. } = terms.beside;
+        let stored = terms.stored().filter(|stored| stored.serves(job) && stored.is_complete());
+        let whole_tree = stored.and_then(|stored| stored.tree.get());
+        let mut tree = Builder::new(terms.study.suite());
         tree.extend(header.as_slice());
         let columns = self.binding.columns.len();
         let is_counted = self.terms.beside.counted && self.binding.patient.is_some();
         TableTotals {
-            tree,
+            tree: whole_tree.cloned().unwrap_or(tree),
+            stored,
+            has_whole_tree: whole_tree.is_some(),
             records: 0,
             released: 0,
             bytes: 0,
@@ -315,7 +324,9 @@ impl TableTotals<'_> {
     }
 
     fn add(&mut self, block: BlockFigures) -> Result<(), TableError> {
-        self.tree.extend(&block.leaves);
+        if !self.has_whole_tree {
+            self.tree.extend(&block.leaves);
+        }
         self.records += block.leaves.len() as u64;
         self.released += block.released;
         self.bytes += block.bytes;
@@ -365,6 +376,9 @@ impl TableTotals<'_> {
         (binding, generalisation): (Binding, Option<Generalisation>),
     ) -> TableOutcome {
         self.copies.report(&binding);
+        if let Some(stored) = self.stored {
+            stored.tree.get_or_init(|| self.tree.clone());
+        }
         TableOutcome {
             format,
             patients: patient_columns(&binding),

@@ -59,7 +59,7 @@ pub fn release(
     let (encoder, mut sink) = writer.transpose()?.unzip();
 
     let (executor, assessor) = BlockExecutor::new(terms, &binding, (chosen, ties), records, order);
-    let mut totals = executor.totals(assessor, header_leaf(&reader, terms), terms.beside);
+    let mut totals = executor.totals(assessor, header_leaf(&reader, terms), terms, job);
     let is_text = matches!(reader, TableReader::Csv(_));
     let drops_empty = reader.drops_empty();
     let process = |source: ColumnBlock| {
