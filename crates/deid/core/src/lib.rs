@@ -47,7 +47,7 @@ pub mod merkle;
 pub mod needs;
 pub mod order;
 pub mod persons;
-pub mod pipeline;
+
 pub mod plan;
 mod prf;
 pub mod receipt;
@@ -65,3 +65,4 @@ pub mod workload;
 
 pub use medveil_anonymity::{did_you_mean, metric, model, risk, search, utility};
 pub use medveil_identifiers::{cell, code, kind};
+pub use medveil_parallel as pipeline;

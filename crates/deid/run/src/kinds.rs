@@ -65,12 +65,13 @@ pub(super) fn fill_profile(
         })?
     };
     if is_whole {
-        for (at, finding) in profile.findings_mut().enumerate() {
-            let has_more_records = samples.records() > finding.statistics.rows;
-            if let Some(whole) = has_more_records.then(|| better(&samples, at, finding)).flatten() {
+        pipeline::map_small(job.threads, profile.findings_mut().enumerate(), |(at, finding)| {
+            if samples.records() > finding.statistics.rows
+                && let Some(whole) = better(&samples, at, finding)
+            {
                 *finding = whole;
             }
-        }
+        });
     }
     Ok(())
 }

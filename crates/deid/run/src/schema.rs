@@ -3,17 +3,19 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
+use std::sync::{Mutex, PoisonError};
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::pipeline;
+use medveil_deid_core::pipeline::{self, Width};
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_errors::Coded;
 use medveil_schema::{
-    Cells, Column, FirstProfile, Indexer, Inference, Profile, Schema, SchemaError, Table,
+    Cells, ClassifiedTable, Column, FirstProfile, Indexer, Inference, Profile, Schema, SchemaError,
+    Table,
 };
 
 use crate::cluster;
@@ -100,49 +102,54 @@ impl<'a> InputTables<'a> {
         self.decide(self.profile(&mut |_, _| ())?, declared, patient)
     }
 
-    /// Samples every table. `each` sees the profile of each file.
+    /// Samples every table. `each` sees the profile of each file, in any order.
     pub(super) fn profile(
         &self,
         each: &mut (dyn FnMut(&str, &Profile) + Send),
     ) -> Result<Inference, DatasetError> {
-        let mut inference = Inference::new();
-        let mut classify = |table: Option<(&Source, &Job<'_>, Profile)>| {
-            let Some((source, job, profile)) = table else { return };
-            each(&source.name, &profile);
-            inference.add(profile);
-            inference.state_date_order(&source.name, job.hints.dates);
-            if let Some(keys) = source.text.as_ref().and_then(|text| text.constraints.as_deref()) {
-                inference.constrain(&source.name, keys.clone());
-            }
+        let each = Mutex::new(each);
+        let classify = |&(source, ref job): &(&'a Source, Job<'a>)| {
+            let Some(findings) = self.head(source, job)? else { return Ok(None) };
+            let profile = profile_from(source, findings, (None, self.confirmed), job)?;
+            each.lock().unwrap_or_else(PoisonError::into_inner)(&source.name, &profile);
+            Ok(Some((source, job.hints.dates, ClassifiedTable::new(profile))))
         };
 
-        // While one table is read, the one before is classified and the next one is opened.
-        let threads = self.threads();
-        let mut previous = None;
-        let mut head = self.head(0);
-        for (at, (source, job)) in self.tables.iter().enumerate() {
-            let findings = head?;
-            let (next_head, read) = pipeline::join(
-                threads,
-                || {
-                    classify(previous);
-                    self.head(at + 1)
-                },
-                || {
-                    let known = (None, self.confirmed);
-                    findings.map(|findings| profile_from(source, findings, known, job)).transpose()
-                },
-            );
-            previous = read?.map(|profile| (*source, job, profile));
-            head = next_head;
-        }
-        classify(previous);
+        let (mut inference, mut tables) = (Inference::new(), self.tables.iter());
+        pipeline::run(
+            self.profile_width(),
+            || Ok(tables.next()),
+            classify,
+            |table| {
+                let Some((source, dates, table)) = table else { return Ok(()) };
+                inference.add_classified(table);
+                inference.state_date_order(&source.name, dates);
+                if let Some(keys) =
+                    source.text.as_ref().and_then(|text| text.constraints.as_deref())
+                {
+                    inference.constrain(&source.name, keys.clone());
+                }
+                Ok::<_, DatasetError>(())
+            },
+        )?;
         Ok(inference)
     }
 
-    /// The findings with which a profile begins; `None` for a malformed or missing table.
-    fn head(&self, at: usize) -> Result<Option<Vec<ColumnFinding>>, DatasetError> {
-        let Some((source, job)) = self.tables.get(at) else { return Ok(None) };
+    /// Small tables are read side by side. A large one has threads of its own, and only overlaps
+    /// with the classification of its neighbour.
+    fn profile_width(&self) -> Width {
+        let threads = self.threads();
+        let is_small = |(source, _): &(&Source, Job<'_>)| source.size <= Job::LARGEST_BLOCK as u64;
+        let most = if self.tables.iter().all(is_small) { threads.get() } else { 2 };
+        Width { threads, in_flight: threads }.for_items(most.min(self.tables.len()))
+    }
+
+    /// The findings with which a profile begins; `None` for a malformed table.
+    fn head(
+        &self,
+        source: &Source,
+        job: &Job<'_>,
+    ) -> Result<Option<Vec<ColumnFinding>>, DatasetError> {
         if self.limits_size {
             crate::limits::check_columns(source, job)?;
         }
@@ -378,7 +385,7 @@ fn profile_from(
             profile
         }
     };
-    let mut profile = profile.with_labels(source.labels().clone());
+    let mut profile = profile.with_labels(source.labels().clone()).on_threads(job.threads);
     if let Some(entry) = confirmed.and_then(|schema| schema.table(source.input_name())) {
         profile.confirm(entry);
     }

@@ -5,19 +5,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::code::calendar::{Order, Orders};
-use medveil_identifiers::kind::Kind;
-use medveil_identifiers::pattern;
 
-use crate::classifier::{Distribution, RowCodes};
+use crate::classified::ClassifiedTable;
 use crate::constraints::{self, Constraints};
-use crate::draft::{Draft, Field, Origin, Verdict, is_record_number};
-use crate::keys::KeyValues;
-use crate::locator::{Clues, has_meaning, spelling};
-use crate::model::{Column, Schema, SchemaError, Table, ValueType, table_name};
+use crate::draft::Draft;
+use crate::locator::{Clues, spelling};
+use crate::model::{Schema, SchemaError};
 use crate::profile::{FirstProfile, Profile};
 use crate::redcap::Dictionary;
-use crate::standards::Standard;
-use crate::variables::{Notation, Place};
+use crate::variables::Notation;
 use crate::{classifier, renamed};
 
 /// Collects tables, and infers their schema.
@@ -46,92 +42,22 @@ impl Inference {
     }
 
     /// Adds a table whose rows have all been profiled.
-    pub fn add(&mut self, mut profile: Profile) {
-        profile.finish();
-        let profiles = &profile.columns;
-        let mut names: Vec<&str> = profiles.iter().map(|column| &*column.finding.name).collect();
-        names.truncate(names.len() - profile.located.iter().flat_map(|it| &it.place).count());
-        let standard = Standard::recognise(&names);
-        let (headers, verdicts) = classifier::columns(&profile);
-        let mut fields = Vec::with_capacity(names.len());
-        for ((mut verdict, header), values) in verdicts.into_iter().zip(headers).zip(profiles) {
-            let known = standard.and_then(|standard| standard.column(&verdict.column.name));
-            // Sites put source keys into fields that are meant for codes.
-            let has_ids = values.percent(|value| pattern::uuid(value.as_bytes())) >= 50;
-            let known = known.filter(|known| !has_ids || is_record_number(known.kind));
-            let known = known.filter(|_| fields.len() < names.len());
-            let mut origin = if known.is_some() { Origin::Standard } else { Origin::Inferred };
-            if let Some(known) = known {
-                verdict = Verdict::new(complete(known, verdict.column));
-            }
-            if let Some(entry) = profile.located.get(fields.len()) {
-                origin = follow_located(&profile, entry, &mut verdict).unwrap_or(origin);
-            }
-            verdict.column.label =
-                profile.labels.remove(&verdict.column.name).or(verdict.column.label);
-            classifier::propose_date_marks(&mut verdict.column, &header, values);
-            let column = &verdict.column;
-            if column.is_date() {
-                self.orders =
-                    values.texts().filter_map(Orders::of).chain(self.orders).reduce(Orders::and);
-            }
-            let is_compared = column.value_type != ValueType::Number
-                && column.kind != Some(Kind::EventDate)
-                || values.is_unique()
-                || classifier::names_site(&header);
-            let rows = if is_compared { values.row_hashes() } else { Vec::new() };
-            let glimpse = values.glimpse();
-            let codes = RowCodes::new(values);
-            let distribution = Distribution::new(values);
-            let months =
-                (column.kind == Some(Kind::EventDate)).then(|| RowCodes::of_months(values));
-            let values = KeyValues::new(values);
-            fields.push(Field {
-                values,
-                verdict,
-                header,
-                origin,
-                rows,
-                codes,
-                months,
-                distribution,
-                glimpse,
-            });
-        }
-        self.spellings.insert(profile.file.clone(), spelling::shown_by(profiles));
-        let stay = classifier::propose_stay(profiles, &fields);
-        if profile.located.is_empty() {
-            self.note_clues(&profile, &fields, standard);
-            self.keep(&profile.file, FirstProfile { rows: profile.rows, columns: profile.columns });
-        }
-        self.dictionaries.extend(profile.dictionary.map(|found| (profile.file.clone(), found)));
-        let table = Table {
-            file: profile.file,
-            standard: standard.map(|standard| standard.name.clone()),
-            keep_types: standard.is_some_and(|standard| standard.keep_types),
-            ..Table::default()
-        };
-        let (name, is_nameless) = (table_name(&table.file).to_owned(), false);
-        self.tables.push(Draft {
-            table,
-            name,
-            is_nameless,
-            standard,
-            fields,
-            link: None,
-            items: profile.items.found,
-            stay,
-        });
+    pub fn add(&mut self, profile: Profile) {
+        self.add_classified(ClassifiedTable::new(profile));
     }
 
-    fn note_clues(&mut self, profile: &Profile, fields: &[Field], standard: Option<&Standard>) {
-        let guesses = profile.dictionary.is_none();
-        let mut clues = Clues::new(&profile.columns, fields, guesses);
-        // A typed standard defines its own dates in parts, and its items are public concepts.
-        if standard.is_some_and(|it| it.keep_types) {
-            clues.follow_standard(&profile.columns);
+    /// The same for a table that another thread has classified.
+    pub fn add_classified(&mut self, table: ClassifiedTable) {
+        let ClassifiedTable { draft, orders, spellings, first, dictionary } = table;
+        let file = &draft.table.file;
+        self.orders = orders.into_iter().chain(self.orders).reduce(Orders::and);
+        self.spellings.insert(file.clone(), spellings);
+        if let Some((clues, profile)) = first {
+            self.clues.insert(file.clone(), clues);
+            self.keep(file, profile);
         }
-        self.clues.insert(profile.file.clone(), clues);
+        self.dictionaries.extend(dictionary.map(|found| (file.clone(), found)));
+        self.tables.push(draft);
     }
 
     /// Within a bound on memory, keeps the profiles that cost most to make again.
@@ -228,40 +154,6 @@ impl Inference {
         schema.check()?;
         Ok(schema)
     }
-}
-
-/// Adds what only the values show to a standard's column.
-fn complete(known: Column, inferred: Column) -> Column {
-    let is_spelling = known.value_type == ValueType::Date
-        && inferred.is_date()
-        && inferred.value_type != ValueType::Year;
-    let value_type = if is_spelling { inferred.value_type } else { known.value_type };
-    let of = inferred.of.filter(|_| value_type == inferred.value_type);
-    Column { value_type, of, unit: known.unit.or(inferred.unit), ..known }
-}
-
-/// Gives a verdict what the locator has found. Returns its origin, if that settles its meaning.
-fn follow_located(profile: &Profile, entry: &Column, verdict: &mut Verdict) -> Option<Origin> {
-    if has_meaning(entry) {
-        *verdict = Verdict::new(entry.clone());
-        // Inference still has to find the column that a file's name refers to.
-        return Some(if entry.place == Some(Place::File) {
-            Origin::Inferred
-        } else {
-            Origin::Declared
-        });
-    }
-
-    // The classifier knew JSON fields by their own headers.
-    let column = &mut verdict.column;
-    for name in column.names_mut() {
-        if let Some(at) = profile.columns.iter().position(|it| it.finding.name == *name) {
-            name.clone_from(&profile.located[at].name);
-        }
-    }
-    column.name.clone_from(&entry.name);
-    column.place.clone_from(&entry.place);
-    None
 }
 
 fn name_patient(tables: &mut [Draft], name: &str) -> Result<(), SchemaError> {

@@ -51,6 +51,7 @@ mod block_dates;
 mod block_keys;
 mod block_patients;
 mod bloom_filter;
+mod classified;
 mod classifier;
 pub mod clinical;
 mod common_dates;
@@ -97,6 +98,7 @@ mod stay;
 mod text;
 pub mod variables;
 
+pub use classified::ClassifiedTable;
 pub use common_dates::has_common_days;
 pub use constraints::Constraints;
 pub use drafting::OwnColumns;

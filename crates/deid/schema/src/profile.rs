@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroUsize;
 use std::sync::OnceLock;
 
 use medveil_detect::{ColumnFinding, Options, TableScanner};
@@ -55,6 +56,8 @@ pub struct Profile {
     pub(crate) adopted: BTreeSet<usize>,
     /// What a person has confirmed of some columns, by position.
     pub(crate) confirmed: BTreeMap<usize, Column>,
+    /// For the columns of a wide table. They change no result.
+    pub(crate) threads: NonZeroUsize,
 }
 
 /// The samples of a file's own columns, kept for the profile of its variables.
@@ -93,7 +96,14 @@ impl Profile {
             stride: 1,
             adopted: BTreeSet::new(),
             confirmed: BTreeMap::new(),
+            threads: NonZeroUsize::MIN,
         }
+    }
+
+    /// Lets several threads sample and classify its columns.
+    #[must_use]
+    pub fn on_threads(self, threads: NonZeroUsize) -> Profile {
+        Profile { threads, ..self }
     }
 
     /// Adds the file's own labels, by column name.
@@ -160,15 +170,17 @@ impl Profile {
         let stride = self.stride.max((self.rows + rows).div_ceil(ROWS).next_power_of_two());
         let first = self.rows.next_multiple_of(stride) - self.rows;
         let columns = self.columns.iter_mut().enumerate().take(block.columns());
-        for (at, column) in columns.filter(|(at, _)| !self.adopted.contains(at)) {
-            let (texts, codes) = block.dictionary(at);
+        let columns = columns.filter(|(at, _)| !self.adopted.contains(at));
+        let columns = columns.map(|(at, column)| (column, block.dictionary(at)));
+        let thinning = stride / self.stride;
+        medveil_parallel::map_small(self.threads, columns, |(column, (texts, codes))| {
             column.add_values(&texts, &codes);
-            if stride > self.stride {
-                column.cells = column.cells.drain(..).step_by(stride / self.stride).collect();
+            if thinning > 1 {
+                column.cells = column.cells.drain(..).step_by(thinning).collect();
             }
             let sampled = codes.iter().skip(first).step_by(stride);
             column.cells.extend(sampled.map(|code| excerpt(texts[*code as usize])));
-        }
+        });
         self.rows += rows;
         self.stride = stride;
 

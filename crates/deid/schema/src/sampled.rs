@@ -16,18 +16,30 @@ pub struct SampledColumn<'a> {
 }
 
 impl Profile {
-    /// The samples of each column, in the order of the file.
-    pub fn sampled_columns(&self) -> impl Iterator<Item = SampledColumn<'_>> {
-        self.columns.iter().enumerate().map(|(at, column)| {
-            let entries = column.values.entries.iter();
-            let mut values: Vec<_> = entries
-                .filter(|(_, (text, _))| !text.is_empty())
-                .map(|(hash, (text, count))| (*hash, text.as_str(), *count))
-                .collect();
-            values.sort_unstable();
-            let level = column.values.scale().trailing_zeros();
-            let name = self.located.get(at).map_or(&column.finding.name, |entry| &entry.name);
-            SampledColumn { name, cells: &column.cells, values, level }
-        })
+    /// The number of sampled rows.
+    pub fn sampled_rows(&self) -> usize {
+        self.columns.iter().map(|column| column.cells.len()).max().unwrap_or(0)
+    }
+
+    /// What `describe` makes of the samples of each column, in the order of the file.
+    pub fn map_samples<T: Send>(
+        &self,
+        describe: impl Fn(&SampledColumn<'_>) -> T + Sync,
+    ) -> Vec<T> {
+        medveil_parallel::map_small(
+            self.threads,
+            self.columns.iter().enumerate(),
+            |(at, column)| {
+                let entries = column.values.entries.iter();
+                let mut values: Vec<_> = entries
+                    .filter(|(_, (text, _))| !text.is_empty())
+                    .map(|(hash, (text, count))| (*hash, text.as_str(), *count))
+                    .collect();
+                values.sort_unstable();
+                let level = column.values.scale().trailing_zeros();
+                let name = self.located.get(at).map_or(&column.finding.name, |entry| &entry.name);
+                describe(&SampledColumn { name, cells: &column.cells, values, level })
+            },
+        )
     }
 }

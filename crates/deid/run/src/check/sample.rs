@@ -15,8 +15,9 @@ pub(crate) struct TableSamples(BTreeMap<String, Vec<ColumnSample>>);
 
 impl TableSamples {
     pub(crate) fn add(&mut self, file: &str, profile: &Profile) {
-        let columns = profile.sampled_columns().map(|column| ColumnSample::new(&column));
-        self.0.insert(file.to_owned(), columns.collect());
+        let order = shuffled_rows(profile.sampled_rows());
+        let columns = profile.map_samples(|column| ColumnSample::new(column, &order));
+        self.0.insert(file.to_owned(), columns);
     }
 
     pub(crate) fn headers(&self, file: &str) -> Vec<&str> {
@@ -73,9 +74,8 @@ pub(super) struct TextArena {
 }
 
 impl ColumnSample {
-    fn new(column: &SampledColumn<'_>) -> ColumnSample {
-        let mut order: Vec<usize> = (0..column.cells.len()).collect();
-        order.sort_by_cached_key(|row| scramble(*row as u64));
+    fn new(column: &SampledColumn<'_>, order: &[usize]) -> ColumnSample {
+        let order = Vec::from_iter(order.iter().copied().filter(|row| *row < column.cells.len()));
         let (mut labels, mut codes) = (TextArena::default(), HashMap::new());
         let code = |row: usize| {
             let text = column.cells[row].as_str();
@@ -191,6 +191,12 @@ impl TextArena {
 pub(super) fn number(text: &str) -> Option<f64> {
     let is_plain = text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'.' | b'-'));
     is_plain.then(|| text.parse().ok()).flatten()
+}
+
+fn shuffled_rows(rows: usize) -> Vec<usize> {
+    let mut order = Vec::from_iter(0..rows);
+    order.sort_by_cached_key(|row| scramble(*row as u64));
+    order
 }
 
 /// The finaliser of SplitMix64.

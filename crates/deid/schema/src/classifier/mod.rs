@@ -64,7 +64,7 @@ use crate::evidence::Assessment;
 use crate::header::Header;
 use crate::keys::Keys;
 use crate::model::table_name;
-use crate::profile::Profile;
+use crate::profile::{ColumnProfile, Profile};
 use crate::spaces;
 
 pub(crate) fn header(name: &str) -> Header {
@@ -89,25 +89,25 @@ pub(crate) fn announced(item: &str) -> Option<Kind> {
 /// Judges the columns of a table, each by itself and then beside the others.
 pub(crate) fn columns(profile: &Profile) -> (Vec<Header>, Vec<Verdict>) {
     let (table, profiles) = (table_name(&profile.file), &profile.columns);
-    let headers: Vec<Header> = profiles.iter().map(|column| header(&column.finding.name)).collect();
-    let mut verdicts = Vec::with_capacity(profiles.len());
-    for (at, (column, header)) in profiles.iter().zip(&headers).enumerate() {
+    let judge = |(at, column): (usize, &ColumnProfile)| {
+        let header = header(&column.finding.name);
         if let Some(confirmed) = profile.confirmed_number(at) {
-            verdicts.push(Verdict::new(confirmed));
-            continue;
+            return (header, Verdict::new(confirmed));
         }
-        let mut verdict = weigh::by_name(column, header);
-        let candidate = readers::Candidate::bare(column, header);
+        let mut verdict = weigh::by_name(column, &header);
+        let candidate = readers::Candidate::bare(column, &header);
         second_look::revise(&candidate, &mut verdict);
         day_counters::revise(&candidate, &mut verdict);
         if let Some(label) = profile.labels.get(&column.finding.name) {
             weigh::by_label(column, label, &mut verdict);
         }
-        verdicts.push(verdict);
-    }
+        (header, verdict)
+    };
+    let judged = medveil_parallel::map_small(profile.threads, profiles.iter().enumerate(), judge);
+    let (headers, mut verdicts): (Vec<Header>, Vec<Verdict>) = judged.into_iter().unzip();
     Neighbours { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise();
     name_parts::revise(profiles, &mut verdicts);
-    partial_values::revise(profiles, &mut verdicts);
+    partial_values::revise(profiles, &mut verdicts, profile.threads);
     precautions::revise(profiles, &headers, &mut verdicts);
     families::share_kinds(profiles, &headers, &mut verdicts);
     (headers, verdicts)

@@ -1,5 +1,7 @@
 //! Finds days without a year, coordinates and the names of buildings. All look like terms or text.
 
+use std::num::NonZeroUsize;
+
 use medveil_identifiers::kind::Kind;
 use medveil_notes::has_coordinates;
 
@@ -10,10 +12,10 @@ use crate::model::ValueType;
 use crate::profile::ColumnProfile;
 use crate::{dates, text};
 
-pub(super) fn revise(profiles: &[ColumnProfile], verdicts: &mut [Verdict]) {
-    for (profile, verdict) in profiles.iter().zip(verdicts) {
+pub(super) fn revise(profiles: &[ColumnProfile], verdicts: &mut [Verdict], threads: NonZeroUsize) {
+    medveil_parallel::map_small(threads, profiles.iter().zip(verdicts), |(profile, verdict)| {
         if !verdict.column.may_hold_results() {
-            continue;
+            return;
         }
         if profile.rough_percent(is_day_without_year) >= 50 {
             verdict.revise(ValueType::DatePart, Some(Kind::EventDate), &[Clue::Form]);
@@ -23,7 +25,7 @@ pub(super) fn revise(profiles: &[ColumnProfile], verdicts: &mut [Verdict]) {
             // A hospital's own buildings are fewer.
             verdict.revise(ValueType::Text, Some(Kind::Address), &[Clue::Form]);
         }
-    }
+    });
 }
 
 /// `2月15日`, `15-Feb` or `Feb 15`. Two numbers alone may be a ratio or a range.

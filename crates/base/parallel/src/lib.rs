@@ -1,5 +1,7 @@
 //! An ordered parallel map with bounded memory.
 //!
+//! **Internal:** other crates of Medveil use it.
+//!
 //! ```text
 //!   source (in turn), then work (n threads)  ->  sink (the caller's thread, in source order)
 //! ```
@@ -92,13 +94,16 @@ where
 }
 
 /// Applies `work` to a few large items on several threads, and returns the results in order.
-pub fn map<I: Sync, O: Send>(
+pub fn map<I: Send, O: Send>(
     threads: NonZeroUsize,
-    items: &[I],
-    work: impl Fn(&I) -> O + Sync,
+    items: impl IntoIterator<Item = I, IntoIter: ExactSizeIterator + Send>,
+    work: impl Fn(I) -> O + Sync,
 ) -> Vec<O> {
+    let (mut items, mut results) = (items.into_iter(), Vec::new());
+    if threads == NonZeroUsize::MIN || items.len() <= 1 {
+        return items.map(work).collect();
+    }
     let in_flight = NonZeroUsize::MIN.saturating_add(items.len());
-    let (mut items, mut results) = (items.iter(), Vec::new());
     let Ok(()) = run::<_, _, Infallible>(
         Width { threads: threads.min(in_flight), in_flight },
         || Ok(items.next()),
@@ -109,6 +114,23 @@ pub fn map<I: Sync, O: Send>(
         },
     );
     results
+}
+
+/// Like [`map`], for small items such as the columns of a table. A thread takes many at a time, so
+/// a short list needs no thread at all.
+pub fn map_small<I: Send, O: Send>(
+    threads: NonZeroUsize,
+    items: impl IntoIterator<Item = I>,
+    work: impl Fn(I) -> O + Sync,
+) -> Vec<O> {
+    const RUN: usize = 64;
+
+    let (mut items, mut runs) = (items.into_iter().peekable(), Vec::new());
+    while items.peek().is_some() {
+        runs.push(Vec::from_iter(items.by_ref().take(RUN)));
+    }
+    let results = map(threads, runs, |run| Vec::from_iter(run.into_iter().map(&work)));
+    results.into_iter().flatten().collect()
 }
 
 /// Does two jobs, at the same time if there are two threads.
@@ -347,5 +369,13 @@ mod tests {
         );
         assert_eq!(result, Err("full"));
         assert!(n < 20);
+    }
+
+    #[test]
+    fn small_items_keep_their_order_on_any_threads() {
+        for (threads, count) in [(1, 200), (3, 0), (3, 64), (3, 65), (3, 1000)] {
+            let doubled = map_small(NonZeroUsize::new(threads).unwrap(), 0..count, |n| 2 * n);
+            assert_eq!(doubled, Vec::from_iter((0..count).map(|n| 2 * n)));
+        }
     }
 }
