@@ -26,7 +26,7 @@ pub(crate) fn of_table(
     variables: &[Variable],
 ) -> Vec<ChangeNote> {
     let recoded = || file.search.iter().flat_map(|search| &search.columns).filter(|c| c.level > 0);
-    let freezes_traits = medveil_table::LocalRecoding::passes_states(plan);
+    let freezes_traits = medveil_recoding::LocalRecoding::passes_states(plan);
     let (mut all, calendar) = (Vec::new(), plan.needs().calendar());
     for (at, (column, item)) in table.columns.iter().zip(&report.items).enumerate() {
         let released = item.released.unwrap_or_default();

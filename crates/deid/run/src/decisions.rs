@@ -12,9 +12,10 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::refusers::patient_key;
 use medveil_deid_core::study::Study;
 use medveil_errors::Coded as _;
+use medveil_recoding::register::Register;
+use medveil_recoding::{LocalRecoding, TraitOutcome};
 use medveil_scratch::SpillStore;
-use medveil_table::register::Register;
-use medveil_table::{LocalRecoding, TableOutcome, TraitOutcome};
+use medveil_table::TableOutcome;
 
 use crate::error::DatasetError;
 use crate::place::Place;

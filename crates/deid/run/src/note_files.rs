@@ -6,9 +6,9 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Unmatched;
+use medveil_recoding::LocalRecoding;
 use medveil_report::Warning;
 use medveil_schema::Table;
-use medveil_table::LocalRecoding;
 use medveil_words::words;
 
 use crate::formats::{Format, cda};

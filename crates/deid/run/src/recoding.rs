@@ -17,16 +17,17 @@ use medveil_deid_core::flat::Sink;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_fhir::recode::Recoder;
+use medveil_recoding::{Generalisation, Observations};
 use medveil_report::Warning;
-use medveil_table::{Generalisation, Observations};
 use medveil_words::Words;
 
 use self::facts::Preparation;
-pub(crate) use self::spans::Spans;
 use crate::error::DatasetError;
 use crate::request::Request;
 use crate::source::Source;
 use crate::terms::FileTerms;
+
+pub(crate) use self::spans::Spans;
 
 /// A format whose patients can be recoded.
 pub(super) trait RecodableFormat {

@@ -14,9 +14,10 @@ use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::Study;
+use medveil_recoding::LocalRecoding;
+use medveil_recoding::register::Register;
 use medveil_scratch::{Spool, Spooled};
-use medveil_table::register::Register;
-use medveil_table::{LocalRecoding, ParquetTable, Written};
+use medveil_table::{ParquetTable, Written};
 
 use crate::error::DatasetError;
 use crate::formats::Format;

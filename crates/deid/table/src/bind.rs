@@ -229,7 +229,7 @@ impl Binding {
     /// A label would be frozen, so a state that changes gets none. The measured risk counts it.
     fn leave_states_unrecoded(&mut self, plan: &Plan) {
         if let Some(model) =
-            self.model.as_ref().filter(|_| crate::LocalRecoding::passes_states(plan))
+            self.model.as_ref().filter(|_| medveil_recoding::LocalRecoding::passes_states(plan))
         {
             let mut traits = self.known_columns.clone();
             traits.retain(|at| !model.table.columns[*at].is_changing_state());

@@ -4,18 +4,12 @@ use medveil_anonymity::fingerprint::{SEED, push, spread};
 use medveil_deid_core::assess::person;
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::kind::Kind;
-pub(super) use medveil_deid_core::refusers::IS_PERSON;
 
 use crate::bind::Binding;
 use crate::block::ColumnBlock;
 
 /// The fingerprint of an empty name.
 pub(super) const NO_ID: u64 = 0;
-
-/// The key under which recodings and registers know the patient with this fingerprint.
-pub(super) fn patient_key(patient: u64) -> u64 {
-    patient | IS_PERSON
-}
 
 /// The fingerprints of the persons or visits in a column. They are the same in all tables.
 pub(super) fn ids(binding: &Binding, at: usize, rows: &ColumnBlock) -> Vec<u64> {

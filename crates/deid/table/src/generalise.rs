@@ -13,7 +13,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::assess::measured_in_one_pass;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::detect::ColumnFinding;
@@ -28,45 +27,17 @@ use medveil_deid_core::search::{
     Searched, SearchedColumn, SearchedModel, Sensitive, Solution, Step, neighbours_of, solve,
 };
 use medveil_errors::{Coded, message};
+use medveil_recoding::generalisation::{ChosenRecoding, Generalisation, GlobalLevels};
+use medveil_recoding::models::{RequiredModels, asked};
+use medveil_recoding::sensitive::ranks;
 
 use crate::bind::Binding;
-use crate::block::{ColumnBlock, NewColumn, NewValue};
-use crate::local::TableLabels;
-use crate::recode::ranks;
 use crate::shared_facts::Terms;
 use crate::survey::{SearchColumns, Survey};
-use crate::transformed::TransformedBlock;
-
-/// The generalisation of a table after its rules.
-#[derive(Debug, BorshSerialize, BorshDeserialize)]
-pub struct Generalisation {
-    pub(super) chosen: ChosenRecoding,
-    result: SearchResult,
-}
-
-/// The choice of a search: all that is needed to generalise a record.
-#[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
-pub(super) enum ChosenRecoding {
-    Global(GlobalLevels),
-    Local(TableLabels),
-}
-
-/// A level for each whole column.
-#[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
-pub(super) struct GlobalLevels {
-    /// The released quasi-identifiers.
-    columns: Vec<usize>,
-    levels: Vec<u8>,
-    /// `None` if nothing changes.
-    recoding: Option<Recoding>,
-}
 
 /// The highest number of transformations that are searched. A plan with a larger lattice names too
 /// many columns with too many levels.
 const MOST_NODES: u64 = 100_000_000;
-
-/// The models of a plan, each with its text in the plan.
-type RequiredModels = Vec<(String, Model)>;
 
 /// The columns that the search must look at; `None` if there is nothing to search or to measure.
 pub(super) fn focus(plan: &Plan, binding: &Binding) -> Option<SearchColumns> {
@@ -104,192 +75,40 @@ pub(super) fn protected(privacy: &Privacy, binding: &Binding) -> Vec<usize> {
         .collect()
 }
 
-/// The models of a plan. `None` if one of them cannot be read; the gate then reports it.
-pub(super) fn asked(privacy: &Privacy) -> Option<RequiredModels> {
-    let mut models: RequiredModels = privacy
-        .models
-        .iter()
-        .map(|text| Some((text.clone(), text.parse().ok()?)))
-        .collect::<Option<_>>()?;
-    let limit = privacy
-        .max_risk
-        .map(|limit| (format!("max-risk={limit}"), Model::new(ModelKind::MaxRisk(limit))));
-    models.extend(limit);
-    Some(models)
-}
-
-impl Generalisation {
-    /// Searches for the best generalisation of a surveyed table.
-    ///
-    /// # Errors
-    /// A hierarchy cannot be made (with the place of the value), or the run was interrupted. It is
-    /// no error if nothing satisfies the models.
-    pub(super) fn search(
-        terms: &Terms<'_>,
-        binding: &Binding,
-        focus: &SearchColumns,
-        survey: &Survey,
-        folder: Option<&Path>,
-        job: &Job<'_>,
-    ) -> Result<Option<Generalisation>, TableError> {
-        let Some(privacy) = terms.plan.privacy.as_ref().filter(|_| survey.kept > 0) else {
-            return Ok(None);
-        };
-        let Some(mut models) = asked(privacy) else { return Ok(None) };
-        if let Some(k) = terms.beside.least_class {
-            models.push((format!("k={k}"), Model::new(ModelKind::K(k))));
+/// Searches for the best generalisation of a surveyed table.
+///
+/// # Errors
+/// A hierarchy cannot be made (with the place of the value), or the run was interrupted. It is
+/// no error if nothing satisfies the models.
+pub(super) fn search(
+    terms: &Terms<'_>,
+    binding: &Binding,
+    focus: &SearchColumns,
+    survey: &Survey,
+    folder: Option<&Path>,
+    job: &Job<'_>,
+) -> Result<Option<Generalisation>, TableError> {
+    let Some(privacy) = terms.plan.privacy.as_ref().filter(|_| survey.kept > 0) else {
+        return Ok(None);
+    };
+    let Some(mut models) = asked(privacy) else { return Ok(None) };
+    if let Some(k) = terms.beside.least_class {
+        models.push((format!("k={k}"), Model::new(ModelKind::K(k))));
+    }
+    let table =
+        SurveyedTable::new(privacy, models, binding, focus, survey, folder, terms.study.day())?;
+    let (result, levels, recoding) = match table.decide(job)? {
+        Ok((searched, levels, recoding)) => {
+            (SearchResult::Found(Box::new(searched)), levels, recoding)
         }
-        let table =
-            SurveyedTable::new(privacy, models, binding, focus, survey, folder, terms.study.day())?;
-        let (result, levels, recoding) = match table.decide(job)? {
-            Ok((searched, levels, recoding)) => {
-                (SearchResult::Found(Box::new(searched)), levels, recoding)
-            }
-            Err(result) => (result, vec![0; focus.quasi_identifiers.len()], None),
-        };
-        let chosen = ChosenRecoding::Global(GlobalLevels {
-            columns: focus.quasi_identifiers.clone(),
-            levels,
-            recoding,
-        });
-        Ok(Some(Generalisation { chosen, result }))
-    }
-
-    pub(super) fn local(labels: TableLabels, result: SearchResult) -> Generalisation {
-        Generalisation { chosen: ChosenRecoding::Local(labels), result }
-    }
-
-    /// The text that local recoding gives a cell; `None` if it leaves as the rules released it.
-    pub fn label(&self, record: usize, column: usize) -> Option<&str> {
-        match &self.chosen {
-            ChosenRecoding::Local(labels) => labels.get(record, column),
-            ChosenRecoding::Global(_) => None,
-        }
-    }
-
-    /// The result of the search.
-    pub fn result(&self) -> &SearchResult {
-        &self.result
-    }
-
-    pub(super) fn into_parts(self) -> (ChosenRecoding, SearchResult) {
-        (self.chosen, self.result)
-    }
-
-    pub(super) fn into_result(self) -> SearchResult {
-        self.result
-    }
-}
-
-impl ChosenRecoding {
-    pub(super) fn labels(&self) -> Option<&TableLabels> {
-        match self {
-            ChosenRecoding::Global(_) => None,
-            ChosenRecoding::Local(labels) => Some(labels),
-        }
-    }
-
-    /// A small copy that can only [mark](ChosenRecoding::mark) a binding.
-    pub(super) fn outline(&self) -> ChosenRecoding {
-        match self {
-            ChosenRecoding::Global(levels) => {
-                ChosenRecoding::Global(GlobalLevels { recoding: None, ..levels.clone() })
-            }
-            ChosenRecoding::Local(labels) => ChosenRecoding::Local(labels.slice(0..0)),
-        }
-    }
-
-    pub(super) fn mark(&self, binding: &mut Binding) {
-        match self {
-            ChosenRecoding::Global(levels) => levels.mark(binding),
-            ChosenRecoding::Local(labels) => labels.mark(binding),
-        }
-    }
-
-    /// Generalises a block after its actions. Errors count records from 1.
-    pub(super) fn apply(
-        &self,
-        binding: &Binding,
-        rows: &ColumnBlock,
-        done: &mut TransformedBlock,
-    ) -> Result<(), TableError> {
-        match self {
-            ChosenRecoding::Global(levels) => {
-                levels.apply(binding, rows, done, rows.origin.first + 1)
-            }
-            ChosenRecoding::Local(labels) => labels.apply(binding, rows, done, rows.origin.first),
-        }
-    }
-}
-
-impl GlobalLevels {
-    /// Writes the chosen levels into the binding.
-    pub(super) fn mark(&self, binding: &mut Binding) {
-        for (c, level) in self.columns.iter().zip(&self.levels) {
-            binding.columns[*c].level = *level;
-        }
-    }
-
-    /// Generalises a block after its actions, and drops the records of suppressed classes. Error
-    /// messages count rows from `first_row`, the row of the first record.
-    pub(super) fn apply(
-        &self,
-        binding: &Binding,
-        rows: &ColumnBlock,
-        done: &mut TransformedBlock,
-        first_row: u64,
-    ) -> Result<(), TableError> {
-        let Some(recoding) = &self.recoding else { return Ok(()) };
-        let (n, q) = (rows.rows(), self.columns.len());
-        let mut codes = vec![0_u32; n * q];
-        for (i, c) in self.columns.iter().enumerate() {
-            // Neighbouring records often have the same value.
-            let mut last: Option<(&str, u32)> = None;
-            for r in (0..n).filter(|r| done.is_somebody(*r)) {
-                let text = done.released(binding, rows, r, *c);
-                let code = match last {
-                    Some((known, code)) if known == text => code,
-                    _ => recoding.code(i, text).ok_or_else(|| {
-                        TableError::at_row(first_row + r as u64, Trouble::Changed)
-                    })?,
-                };
-                last = Some((text, code));
-                codes[r * q + i] = code;
-            }
-        }
-        for r in 0..n {
-            if done.is_somebody(r) {
-                done.dropped[r] = recoding.levels(&codes[r * q..(r + 1) * q]).is_none();
-            }
-        }
-        let somebody: Vec<bool> = (0..n).map(|r| done.is_somebody(r)).collect();
-        for (i, (c, level)) in
-            self.columns.iter().zip(&self.levels).enumerate().filter(|(_, (_, l))| **l > 0)
-        {
-            let mut new = NewColumn::unchanged(n);
-            let old = done.columns[*c].as_ref();
-            for r in 0..n {
-                let before = old.map_or(NewValue::Kept, |old| old.get(r));
-                if !somebody[r] {
-                    new.set(r, NewValue::Removed);
-                    continue;
-                }
-                let label = recoding.label(i, *level, codes[r * q + i]);
-                let text = match before {
-                    NewValue::Kept => rows.text(r, *c),
-                    NewValue::Removed => "",
-                    NewValue::New(text) => text,
-                };
-                match (label.is_empty(), label == text, before) {
-                    (_, true, NewValue::Kept) => {}
-                    (true, _, _) => new.set(r, NewValue::Removed),
-                    _ => new.set(r, NewValue::New(label)),
-                }
-            }
-            done.columns[*c] = Some(new);
-        }
-        Ok(())
-    }
+        Err(result) => (result, vec![0; focus.quasi_identifiers.len()], None),
+    };
+    let chosen = ChosenRecoding::Global(GlobalLevels {
+        columns: focus.quasi_identifiers.clone(),
+        levels,
+        recoding,
+    });
+    Ok(Some(Generalisation { chosen, result }))
 }
 
 /// A surveyed table, with the models that it must satisfy.

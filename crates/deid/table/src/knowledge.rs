@@ -7,11 +7,11 @@ use medveil_deid_core::account::is_unwanted;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
+use medveil_recoding::labels::TableLabels;
 use medveil_risk::{Column, ColumnMarks, Grain, Layout, Role, Topic};
 use medveil_schema::{ColumnRoles, KnownAs, Role as SourceRole, ValueType};
 
 use crate::bind::Binding;
-use crate::local::TableLabels;
 use crate::shared_facts::Terms;
 use crate::summary;
 

@@ -25,8 +25,7 @@
 //! | `disputes` | tests the kept columns without a release |
 //! | `search`, `anonymize` | the passes of a global search, with and without a plan |
 //! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
-//! | `local` | local recoding of all tables together |
-//! | `register` | the patients and the frozen labels of a study's deliveries |
+//! | `recoding` | observes a table for local recoding, and writes its labels |
 //! | `knowledge`, `linking` | what a recipient knows of each column; feeds the measure of risk |
 //! | `copy`, `trial`, `sample` | copies cells; samples records for a workload; samples columns |
 //! | `summary`, `gather`, `shared_facts` | what the tables of a run must know of each other |
@@ -51,7 +50,6 @@ mod disputes;
 mod distinct;
 mod execute;
 mod fingerprints;
-
 mod gather;
 mod generalise;
 mod head;
@@ -62,7 +60,6 @@ mod kernel;
 mod knowledge;
 mod linkage;
 mod linking;
-mod local;
 mod measure;
 mod memo;
 mod observer;
@@ -72,8 +69,8 @@ mod pass;
 mod patient_rows;
 mod reader;
 mod recode;
+mod recoding;
 mod record_bytes;
-pub mod register;
 mod release;
 mod repeated;
 mod sample;
@@ -112,21 +109,17 @@ pub use crate::disputes::test_kept_columns;
 pub use crate::distinct::{Distinct, distinct};
 pub use crate::fingerprints::visit_id;
 pub use crate::gather::{WantedFacts, compare, gather};
-pub use crate::generalise::Generalisation;
 pub use crate::input::{Codec, TableInput};
 pub use crate::inspect::{Written, cells, hash, kinds, names, refuse_rounded, release_hints, scan};
 pub use crate::linkage::{Tie, fingerprint_in, patients, patients_of_parts};
 pub use crate::linking::rehearse;
-pub use crate::local::{
-    Band, Conflict, Labelling, LocalRecoding, Observations, Recoder, Tightening, Timelines,
-    TraitOutcome, Waiting, WayOut, observe,
-};
 pub use crate::measure::{count_in, measure};
 pub use crate::observer::{ReleaseObserver, ReleasedBlock};
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::chunks::Chunks as ParquetChunks;
 pub use crate::parquet::description::ParquetDescription;
 pub use crate::pass::stored_cells;
+pub use crate::recoding::observe::observe;
 pub use crate::release::release;
 pub use crate::search::search;
 

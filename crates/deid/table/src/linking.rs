@@ -7,6 +7,7 @@ use medveil_deid_core::assess::{NOBODY, person};
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
+use medveil_recoding::generalisation::{ChosenRecoding, Generalisation};
 use medveil_risk::{CodedColumn, ColumnMarks, Layout, Linker, RecordBlock, RecordKeys, Role};
 use medveil_schema::meaning::GroupLinks;
 
@@ -14,10 +15,10 @@ use crate::bind::Binding;
 use crate::block::{ColumnBlock, ReadExtent};
 use crate::execute::{BlockSelection, transform};
 use crate::fingerprints::{NO_ID, id_in_column, people, people_in};
-use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::input::TableInput;
 use crate::knowledge;
 use crate::pass::BoundTable;
+use crate::recoding::apply;
 use crate::shared_facts::Terms;
 use crate::transformed::TransformedBlock;
 
@@ -202,7 +203,7 @@ pub(crate) fn rehearse_chosen(
             shared.apply(terms, binding, rows, rows.origin.first, &mut done);
         }
         if let Some(chosen) = chosen {
-            chosen.apply(binding, rows, &mut done)?;
+            apply::apply(chosen, binding, rows, &mut done)?;
         }
         let is_read = |at: usize| linking.linker.guide().reads(&linking.layout.columns[at]);
         let columns = done.coded_columns(binding, rows, &[], is_read);

@@ -6,9 +6,9 @@ use medveil_deid_core::assess::Assessment;
 use medveil_deid_core::job::{Counts, Side};
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::search::SearchResult;
+use medveil_recoding::generalisation::Generalisation;
 use medveil_treatment::BoundColumn;
 
-use crate::generalise::Generalisation;
 use crate::linkage::Tie;
 
 /// The result of a run for one table.

@@ -4,15 +4,14 @@
 //! The table is read twice: a [survey](crate::survey) counts its distinct tuples, and a second pass
 //! writes each record. Between the two passes, only the tuples are held.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
-use foldhash::fast::FixedState;
 use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::cell::is_same;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::hierarchy::Hierarchy;
 use medveil_deid_core::search::{Counter, Recoding, Sensitive, Tuples};
+use medveil_recoding::sensitive::ranks;
 use medveil_treatment::names::find;
 use serde::Serialize;
 
@@ -261,29 +260,6 @@ fn in_hierarchy(hierarchy: &Hierarchy, values: &[&str]) -> Result<Vec<u32>, Tabl
         hierarchy.code(value).ok_or_else(|| TableError::new(Trouble::NotInHierarchy))
     };
     values.iter().map(code).collect()
-}
-
-/// The rank of each value, by its number. If all values are numbers, they are ordered by size,
-/// otherwise by letters.
-pub(super) fn ranks(values: HashMap<String, u32, FixedState>) -> Vec<u32> {
-    let mut values: Vec<(String, u32)> = values.into_iter().collect();
-    let numbers: Option<Vec<f64>> = values
-        .iter()
-        .map(|(value, _)| value.parse().ok().filter(|n: &f64| n.is_finite()))
-        .collect();
-    match numbers {
-        Some(numbers) => {
-            let mut keyed: Vec<(f64, (String, u32))> = numbers.into_iter().zip(values).collect();
-            keyed.sort_by(|a, b| a.0.total_cmp(&b.0).then_with(|| a.1.cmp(&b.1)));
-            values = keyed.into_iter().map(|(_, value)| value).collect();
-        }
-        None => values.sort(),
-    }
-    let mut ranks = vec![0; values.len()];
-    for (rank, (_, number)) in (0..).zip(&values) {
-        ranks[*number as usize] = rank;
-    }
-    ranks
 }
 
 /// The released quasi-identifiers of a record. All are `*` if the record is suppressed or belongs

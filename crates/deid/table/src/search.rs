@@ -4,13 +4,16 @@ use std::path::Path;
 
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
+use medveil_recoding::generalisation::Generalisation;
+use medveil_recoding::outcome::LocalRecoding;
+use medveil_recoding::settings::Tightening;
 
 use crate::block::ReadExtent;
 use crate::execute::{BlockSelection, transform};
-use crate::generalise::{self, Generalisation};
+use crate::generalise;
 use crate::input::TableInput;
-use crate::local::{LocalRecoding, Tightening, observe};
 use crate::pass::BoundTable;
+use crate::recoding::observe::observe;
 use crate::shared_facts::Terms;
 use crate::survey::{SearchColumns, Survey, SurveyPart};
 
@@ -35,7 +38,7 @@ pub fn search(
     let mut table = BoundTable::open(input, terms, job)?;
     let Some(focus) = generalise::focus(terms.plan, &table.binding) else { return Ok(None) };
     let survey = survey_release(&mut table, terms, &focus, job)?;
-    Generalisation::search(terms, &table.binding, &focus, &survey, folder, job)
+    generalise::search(terms, &table.binding, &focus, &survey, folder, job)
 }
 
 /// Counts what the rules release in the columns of a search.

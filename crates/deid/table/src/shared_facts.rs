@@ -24,18 +24,18 @@ use medveil_decisions::{Emptied, Recorder};
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::file_keys::FileKeys;
-
 use medveil_deid_core::order::{Order, Scratch};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{NoiseKey, Study};
+use medveil_recoding::cohort::patient_key;
+use medveil_recoding::register::{Roll, RollCall, SharedLabels};
 use medveil_risk::Linker;
 use medveil_treatment::{KnownDays, TableTreatment};
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue, StoredTable};
-use crate::fingerprints::{NO_ID, ids, patient_ids, patient_key, people};
+use crate::fingerprints::{NO_ID, ids, patient_ids, people};
 use crate::observer::ReleaseObserver;
-use crate::register::{Roll, RollCall, SharedLabels};
 use crate::repeated::{ChangedNumbers, Repeated};
 use crate::summary::Grain;
 use crate::transformed::{CellDecision, TransformedBlock};

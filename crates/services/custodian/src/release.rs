@@ -26,7 +26,7 @@ use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::state::release::{DECISION_RULES, Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{CustodyId, DatasetId, Digest, ObjectRef, Outcome, ReleaseId};
-use medveil_table::LocalRecoding;
+use medveil_recoding::LocalRecoding;
 
 use crate::amendments::Checked;
 use crate::bundle::Contents;

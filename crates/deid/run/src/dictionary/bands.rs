@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use medveil_deid_core::detect::Language;
-use medveil_table::TraitOutcome;
+use medveil_recoding::TraitOutcome;
 use medveil_words::Text;
 use serde::Serialize;
 

@@ -18,10 +18,10 @@ use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::study::Study;
+use medveil_recoding::TraitOutcome;
 use medveil_report::{FileReport, Item, LocalRecoding, changed_analyses};
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Schema, Table, ValueType};
-use medveil_table::TraitOutcome;
 use medveil_words::{Words, words};
 
 use self::bands::Bands;

@@ -11,10 +11,10 @@ use medveil_deid_core::assess::person;
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::identity::Identifier;
+use medveil_recoding::register::Register;
 use medveil_report::Warning;
 use medveil_schema::Table;
 use medveil_schema::meaning::LARGEST_GROUP;
-use medveil_table::register::Register;
 
 use super::messages::{UnsharedShift, unshared_shift};
 use crate::request::Request;

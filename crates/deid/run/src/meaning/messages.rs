@@ -3,10 +3,10 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::needs::Selection;
 use medveil_deid_core::plan::Plan;
+use medveil_recoding::LocalRecoding;
 use medveil_report::Warning;
 use medveil_schema::meaning::{LARGEST_GROUP, SurveyConflict};
 use medveil_schema::{Column, Schema, table_name};
-use medveil_table::LocalRecoding;
 use medveil_words::{Words, words};
 
 use crate::source::Source;

@@ -2,7 +2,7 @@
 
 use medveil_deid_core::needs::UnmetNeed;
 use medveil_deid_core::study::Study;
-use medveil_table::{Conflict, WayOut};
+use medveil_recoding::{Conflict, WayOut};
 
 /// Leaves the first conflict with the study.
 pub(crate) fn note(study: &Study, conflicts: &[Conflict]) {

@@ -7,9 +7,9 @@ use medveil_deid_core::assess::{Assessment, Earlier, Joined, Measurement, requir
 use medveil_deid_core::delivery::Delivered;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::{Coded, Message};
+use medveil_recoding::LocalRecoding;
 use medveil_report::{FileReport, Report, Verdict, Warning, unmet_needs};
 use medveil_schema::Table;
-use medveil_table::LocalRecoding;
 use medveil_words::Words;
 
 use super::release::{Release, ReleaseDetails, ReleasedPatients, compares_tables};

@@ -12,11 +12,11 @@ use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::relabel::{Fact, Labeller};
+use medveil_recoding::register::SharedLabels;
+use medveil_recoding::{LocalRecoding, Observations, Recoder, Tightening};
 use medveil_risk::{Breakdown, Linker};
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{Column, Table};
-use medveil_table::register::SharedLabels;
-use medveil_table::{LocalRecoding, Observations, Recoder, Tightening};
 
 use super::bound_plan::{BoundPlan, fault_of_all, read};
 use crate::cluster;

@@ -12,9 +12,10 @@ use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::message;
+use medveil_recoding::LocalRecoding;
 use medveil_report::{FileReport, Warning};
 use medveil_risk::Linker;
-use medveil_table::{LocalRecoding, Protection, TableContext, TableOutcome};
+use medveil_table::{Protection, TableContext, TableOutcome};
 use medveil_words::Words;
 
 use super::bound_plan::BoundPlan;

@@ -8,8 +8,8 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::refusers::patient_key;
 use medveil_persons::register::{Export, NumberRole, Numbers, Patient, PatientKey, Record, Wanted};
+use medveil_recoding::register::{Register, Roll};
 use medveil_schema::{Cells, Index, OwnColumns, Table};
-use medveil_table::register::{Register, Roll};
 use medveil_table::{FoundRow, LinkedTable, PatientRows};
 
 use super::files::path_numbers;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::job::Job;
 use medveil_errors::message;
-use medveil_table::LocalRecoding;
+use medveil_recoding::LocalRecoding;
 
 use super::file::hex;
 use super::record::StoredRecord;

@@ -8,8 +8,8 @@ use medveil_deid_core::receipt::{Contradiction, Receipt};
 use medveil_deid_core::refusers::Refusers;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::message;
-use medveil_table::LocalRecoding;
-use medveil_table::register::Register;
+use medveil_recoding::LocalRecoding;
+use medveil_recoding::register::Register;
 use serde_json::{Value, json};
 
 use super::file::RecordFile;

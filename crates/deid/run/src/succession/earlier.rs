@@ -11,9 +11,10 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_errors::message;
+use medveil_recoding::LocalRecoding;
+use medveil_recoding::register::{LabelColumn, Register, Shown};
 use medveil_schema::{Schema, Table};
-use medveil_table::register::{LabelColumn, Register, Shown};
-use medveil_table::{LocalRecoding, SUBJECT_KINDS};
+use medveil_table::SUBJECT_KINDS;
 
 use super::messages::{nobody_found, stop};
 use super::records;

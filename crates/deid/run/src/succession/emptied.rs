@@ -5,10 +5,10 @@
 use std::collections::BTreeSet;
 
 use medveil_deid_core::error::TableError;
+use medveil_recoding::register::{EmptiedColumn, Roll};
+use medveil_recoding::{Observations, Tightening};
 use medveil_risk::Place;
 use medveil_schema::Schema;
-use medveil_table::register::{EmptiedColumn, Roll};
-use medveil_table::{Observations, Tightening};
 
 use super::Succession;
 

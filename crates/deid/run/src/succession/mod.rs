@@ -19,17 +19,17 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::{Message, message};
-use medveil_report::{FileReport, Warning};
-use medveil_risk::{Attendance, Coverage, Linker, Place};
-use medveil_schema::Table;
-use medveil_table::register::{
+use medveil_recoding::register::{
     CategoryChanges, CategoryColumn, EmptiedColumn, FrozenLabels, Register, Roll, RollCall,
     Spellings, StudyMemory,
 };
-use medveil_table::{Labelling, LocalRecoding, Observations, SharedFacts, Tightening};
+use medveil_recoding::{Labelling, LocalRecoding, Observations, Tightening};
+use medveil_report::{FileReport, Warning};
+use medveil_risk::{Attendance, Coverage, Linker, Place};
+use medveil_schema::Table;
+use medveil_table::SharedFacts;
 
 use self::messages::{emptied_too_late, nobody_found, outdated, raised_k, refined, restarted};
-pub(crate) use self::messages::{lost_register, stop};
 use self::turnover::{Turnover, is_complete};
 use crate::cluster;
 use crate::error::DatasetError;
@@ -39,6 +39,8 @@ use crate::needs::changes;
 use crate::request::Request;
 use crate::source::Source;
 use crate::spool::SpoolError;
+
+pub(crate) use self::messages::{lost_register, stop};
 
 /// The step from one register to the next. For a run outside a study, it does nothing.
 #[derive(Default)]

@@ -9,8 +9,8 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_documents::cda::Cda;
+use medveil_recoding::register::{LabelColumn, Shown};
 use medveil_scratch::Content;
-use medveil_table::register::{LabelColumn, Shown};
 
 use crate::formats::{Format, cda};
 use crate::receipt_path::is_inside;

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 
 use medveil_deid_core::delivery::{DeliveryCounts, Exports};
 use medveil_errors::Message;
-use medveil_table::Labelling;
-use medveil_table::register::{Register, Roll};
+use medveil_recoding::Labelling;
+use medveil_recoding::register::{Register, Roll};
 
 use super::{is_trial, messages};
 use crate::request::Request;

@@ -6,8 +6,8 @@ use foldhash::{HashMap, HashSet};
 use medveil_deid_core::assess::SUPPRESSED;
 use medveil_deid_core::flat::{Rows, Table};
 use medveil_deid_core::relabel::{Fact, Label};
+use medveil_recoding::{Labelling, LocalRecoding, Timelines, Waiting};
 use medveil_report::Warning;
-use medveil_table::{Labelling, LocalRecoding, Timelines, Waiting};
 use medveil_words::{Text, words};
 
 use super::name;

@@ -11,8 +11,9 @@ use medveil_deid_core::cell::identity;
 use medveil_deid_core::code::calendar::{Date, Parsed, Precision};
 use medveil_deid_core::flat::{Row, Table};
 use medveil_deid_core::relabel::Fact;
+use medveil_recoding::Observations;
 use medveil_schema::dates::is_placeholder;
-use medveil_table::{Observations, visit_id};
+use medveil_table::visit_id;
 
 use super::name;
 use crate::error::DatasetError;

@@ -18,6 +18,7 @@ use medveil_deid_core::order::{Order, Scratch};
 use medveil_deid_core::persons::Persons;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::study::LazyRecords;
+use medveil_recoding::generalisation::{ChosenRecoding, Generalisation};
 use medveil_scratch::SpillStore;
 
 use crate::account::{ColumnAccount, FinalBlock, Reasons, count_rewritten};
@@ -26,12 +27,13 @@ use crate::block::{BlockOrigin, ColumnBlock, StoredTable};
 use crate::contributions::{self, RecordCounter};
 use crate::copied_columns::{CopiedStretches, CopyTest};
 use crate::execute::{BlockSelection, transform};
-use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::linkage::{PatientFollower, Tie, patient_columns};
 use crate::linking::RiskFeed;
 use crate::observer::ReleasedBlock;
 use crate::outcome::TableOutcome;
 use crate::reader::TableReader;
+use crate::recoding::apply;
+use crate::recoding::roll_call::call_roll;
 use crate::shared_facts::{SharedFacts, TableContext, Terms, left_out};
 use crate::transformed::TransformedBlock;
 use crate::trial::sample_block;
@@ -207,7 +209,8 @@ impl<'a> BlockExecutor<'a> {
             });
         }
         if let Some(chosen) = self.chosen {
-            chosen.apply(binding, rows, &mut done).map_err(|error| rows.origin.locate(error))?;
+            apply::apply(chosen, binding, rows, &mut done)
+                .map_err(|error| rows.origin.locate(error))?;
             reasons.add(&done, |_| match chosen {
                 ChosenRecoding::Global(_) => Withheld::Suppressed,
                 ChosenRecoding::Local(_) => Withheld::Omitted,
@@ -254,7 +257,7 @@ impl<'a> BlockExecutor<'a> {
             linking.add(binding, rows, known, columns);
         }
         if let Some(roll_call) = beside.alike.and_then(SharedFacts::roll_call) {
-            roll_call.add(binding, rows, known);
+            call_roll(roll_call, binding, rows, known);
         }
         if let Some(trial) = study.workload() {
             sample_block(trial, binding, rows, done, first);

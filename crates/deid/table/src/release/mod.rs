@@ -21,6 +21,7 @@ use crate::parquet::record::header;
 use crate::parquet::writer::released_schema;
 use crate::pass::BoundTable;
 use crate::reader::TableReader;
+use crate::recoding::apply;
 use crate::shared_facts::Terms;
 use crate::writer::{self, EncodedBlock};
 
@@ -44,7 +45,7 @@ pub fn release(
     let (job, keys) = (&job, terms.keys);
     let chosen = generalisation.as_ref().map(|found| &found.chosen);
     if let Some(chosen) = chosen {
-        chosen.mark(&mut binding);
+        apply::mark(chosen, &mut binding);
     }
     let records = match &reader {
         TableReader::Csv(reader) => reader.estimated_records(size),

@@ -6,7 +6,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::Receipt;
 use medveil_ledger::Versioned;
 use medveil_ledger::state::release::Release;
-use medveil_table::LocalRecoding;
+use medveil_recoding::LocalRecoding;
 use rusqlite::{OptionalExtension as _, params};
 
 use super::DeliveryId;

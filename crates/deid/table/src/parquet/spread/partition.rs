@@ -14,6 +14,7 @@ use medveil_deid_core::hierarchy::Hierarchy;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::persons::Persons;
 use medveil_deid_core::search::Recoding;
+use medveil_recoding::settings::Tightening;
 use medveil_scratch::Spooled;
 
 use super::exchange::{Executor, MessageTopic};
@@ -21,15 +22,12 @@ use super::plan::{self, PlanCommand};
 use super::released::{self, ReleasedCommand};
 use super::schema::SchemaCommand;
 use super::{Answers, decode, encode, incomplete};
-use crate::ParquetTable;
-use crate::anonymize;
 use crate::input::{Codec, TableInput, needs_one_machine};
-use crate::local::Tightening;
-
 use crate::recode::Roles;
 use crate::sample::sample;
 use crate::shared_facts::Terms;
 use crate::survey::{Column, Sought, SurveyPart};
+use crate::{ParquetTable, anonymize};
 
 /// Consecutive records of a table, as a Parquet file.
 pub struct Partition<'a> {

@@ -9,6 +9,7 @@ use medveil_deid_core::hierarchy::Hierarchy;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::search::Recoding;
+use medveil_recoding::{Generalisation, Observations};
 use medveil_schema::Cells;
 use medveil_scratch::Spooled;
 
@@ -20,9 +21,8 @@ use crate::parquet::file::ParquetSource;
 use crate::parquet::recode;
 use crate::repeated::SampledVisits;
 use crate::{
-    Codec, Column, ColumnSamples, Generalisation, Hidden, Observations, ParquetTable, Protection,
-    Recoded, Roles, SharedFacts, Sought, Survey, TableContext, TableInput, TableOutcome, Terms,
-    WantedFacts,
+    Codec, Column, ColumnSamples, Hidden, ParquetTable, Protection, Recoded, Roles, SharedFacts,
+    Sought, Survey, TableContext, TableInput, TableOutcome, Terms, WantedFacts,
 };
 
 #[expect(clippy::missing_errors_doc, reason = "as on one machine, or a partition gave no answer")]

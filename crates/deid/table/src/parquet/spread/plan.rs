@@ -15,6 +15,10 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::refusers::Refusers;
 use medveil_persons::register::{Exclusion, PatientKey};
+use medveil_recoding::generalisation::{ChosenRecoding, Generalisation};
+use medveil_recoding::observe::Observations;
+use medveil_recoding::outcome::LocalRecoding;
+use medveil_recoding::settings::Tightening;
 use medveil_risk::{Guide, Linker};
 use medveil_schema::Index;
 use medveil_schema::parts::SharedIndex;
@@ -25,16 +29,15 @@ use super::release::ReleaseCommand;
 use super::{PartitionAnswers, Spread, decode, encode, incomplete, schema, shards};
 use crate::bind::Binding;
 use crate::gather::{WantedFacts, gather, sample_visits};
-use crate::generalise::{ChosenRecoding, Generalisation};
-use crate::local::{LocalRecoding, Observations, Tightening};
 use crate::parquet::file::ParquetSource;
 use crate::parquet::look::ParquetHead;
 use crate::pass::BoundTable;
+use crate::recoding::observe::observe;
 use crate::search::survey_release;
 use crate::shared_facts::{PortableFacts, SharedFacts, TableContext, Terms};
 use crate::summary::Grain;
 use crate::survey::{Survey, SurveyPart};
-use crate::{column_kinds, generalise, linking, local};
+use crate::{column_kinds, generalise, linking};
 
 /// A pass, with what the driver knows of the whole run.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -219,7 +222,7 @@ fn serve(
         }
         ClusterPass::Compare => encode(&sample_visits(input, terms, alike, job)?),
         ClusterPass::Observe => {
-            let mut observed = local::observe(input, terms, job)?.into_memory()?;
+            let mut observed = observe(input, terms, job)?.into_memory()?;
             task.leave_out(&observed.take_left_out())?;
             if alike.shards > 1 {
                 shards::distribute(task, file, &observed, alike.shards)?;
@@ -273,7 +276,7 @@ fn search(
     let focus = generalise::focus(terms.plan, &binding).ok_or_else(incomplete)?;
     let mut survey = Survey::new(&focus, &binding);
     parts(&mut |part| survey.absorb(decode::<SurveyPart>(part)?))?;
-    Generalisation::search(terms, &binding, &focus, &survey.finish(), folder, job)
+    generalise::search(terms, &binding, &focus, &survey.finish(), folder, job)
 }
 
 /// Applies the plan to the columns of the table that begins with `head`.

@@ -14,6 +14,7 @@ use medveil_deid_core::merkle::Stretch;
 use medveil_deid_core::persons::Persons;
 use medveil_deid_core::text_issues::TextIssues;
 use medveil_deid_core::{as_json, pipeline};
+use medveil_recoding::generalisation::{ChosenRecoding, Generalisation};
 use medveil_risk::{Linker, TableSample};
 
 use super::exchange::{MessageTopic, ONE, READ, Step, Tasks};
@@ -25,7 +26,6 @@ use crate::account::ColumnAccount;
 use crate::bind::Binding;
 use crate::contributions::RecordCounter;
 use crate::copied_columns::CopiedStretches;
-use crate::generalise::{ChosenRecoding, Generalisation};
 use crate::input::needs_one_machine;
 use crate::linkage::{Tie, TieRecipe, patient_columns};
 use crate::outcome::{Protection, TableOutcome};
@@ -38,6 +38,7 @@ use crate::parquet::look::ParquetHead;
 use crate::parquet::order::lost;
 use crate::parquet::record::header;
 use crate::parquet::writer::{order, released_schema};
+use crate::recoding::apply;
 use crate::release::executor::{BlockExecutor, BlockFigures, spec};
 use crate::shared_facts::{SharedFacts, Terms};
 use crate::{IN_PARTS, ParquetTable};
@@ -275,7 +276,7 @@ impl ReleaseCommand {
     ) -> Result<Binding, TableError> {
         let mut binding = super::plan::bind(source, terms, job)?;
         if let Some(chosen) = &self.chosen {
-            chosen.mark(&mut binding);
+            apply::mark(chosen, &mut binding);
         }
         Ok(binding)
     }

@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::error::TableError;
+use medveil_recoding::generalisation::ChosenRecoding;
+use medveil_recoding::labels::TableLabels;
+use medveil_recoding::observe::Observations;
+use medveil_recoding::outcome::LocalRecoding;
+use medveil_recoding::settings::Tightening;
 
 use super::exchange::{MessageTopic, Step, Tasks};
 use super::partition::{PartitionTask, TaskCommand};
 use super::{Spread, encode};
-use crate::generalise::ChosenRecoding;
-use crate::local::{LocalRecoding, Observations, TableLabels, Tightening};
 use crate::shared_facts::Terms;
 
 /// Where the records of a message between a partition and a shard are in the partition.

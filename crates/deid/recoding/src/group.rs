@@ -1,0 +1,131 @@
+//! Recodes a group of tables that a recipient can join.
+
+use std::collections::BTreeMap;
+
+use medveil_anonymity::partition::Requirement;
+use medveil_deid_core::assess::Joined;
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::pipeline;
+use medveil_words::Words;
+
+use super::bands::{Attempt, Conflict, TraitOutcome, bounds, later_ages, shortfall};
+use super::finish::{self, LabelledTable};
+use super::frozen::Labelling;
+use super::need;
+use super::observe::{ColumnHeader, Observations};
+use super::solve::{RecodingProblem, RecodingSolution};
+use crate::settings::RecodingSettings;
+
+#[derive(Clone, Default)]
+pub(super) struct SolvedTables {
+    /// Each file with its columns, whether or not it is recoded.
+    pub(super) headers: Vec<(String, Vec<ColumnHeader>)>,
+    /// By file.
+    pub(super) tables: BTreeMap<String, LabelledTable>,
+    pub(super) joined: Option<Joined>,
+    pub(super) refusals: Vec<Words>,
+    pub(super) patients: usize,
+    pub(super) labelling: Option<Labelling>,
+    pub(super) traits: Vec<TraitOutcome>,
+    pub(super) conflicts: Vec<Conflict>,
+}
+
+pub(super) fn solve(
+    mut tables: Vec<Observations>,
+    settings: &RecodingSettings<'_>,
+    job: &Job<'_>,
+) -> Result<SolvedTables, TableError> {
+    let (least, earlier) = (settings.least_class(), settings.tightening.frozen.as_deref());
+    let labelling = earlier.map(|earlier| Labelling::begin(&mut tables, earlier, settings));
+    let taking_part = tables.iter().filter(|table| table.takes_part());
+    if taking_part.clone().all(|table| table.columns.is_empty()) {
+        let patients = taking_part.map(Observations::patient_count).max().unwrap_or(0);
+        return Ok(SolvedTables { patients, labelling, ..SolvedTables::default() });
+    }
+    let for_trials = settings.needs.listed().next().map(|_| tables.clone()).unwrap_or_default();
+    let mut problem = RecodingProblem::new(tables, settings)?;
+    let patients = problem.cohort.count() - problem.returning.count();
+    let mut solved = SolvedTables { patients, labelling, ..SolvedTables::default() };
+    let k = settings.tightening.class_size(least).min(patients).max(least);
+    let requirement = problem.requirement(k)?;
+    let Some(mut solution) = solve_with_waiting(&mut problem, &requirement) else {
+        solved.refusals.push(need::unsatisfiable(patients, least));
+        return Ok(solved);
+    };
+
+    problem.hold_back(&solution.waiting);
+    let relaxed = problem.relaxed(&requirement);
+    let of_tables = relaxed.as_ref().unwrap_or(&requirement);
+    let joined = std::mem::take(&mut solution.refined);
+    let all = finish::tables(&problem, of_tables, &solution, joined, job)?;
+    for (table, finished) in problem.tables.iter().zip(all) {
+        if !finished.figures.columns.is_empty() {
+            solved.tables.insert(table.file.clone(), finished);
+        }
+    }
+
+    // Bounds and frozen labels are those of the first ages, so later ages follow afterwards.
+    (solved.traits, ()) = pipeline::join(
+        job.threads,
+        || bounds::of_tables(&problem, &solved.tables),
+        || {
+            if let Some(labelling) = &mut solved.labelling {
+                labelling.record(&problem, &solution, &solved.tables);
+            }
+        },
+    );
+    later_ages::follow(&problem, &mut solved);
+
+    solved.refusals = need::advice(&problem, &requirement, &solution);
+    if let Some((conflict, words)) = conflict(&problem, &requirement, &solution, &for_trials) {
+        solved.conflicts.push(conflict);
+        solved.refusals.push(words);
+    }
+    solved.joined = Some(solution.joined(&problem)).filter(|joined| joined.parts.len() > 1);
+    Ok(solved)
+}
+
+/// Solves again without the patients whose needed values are rare, if the study lets so many wait.
+fn solve_with_waiting(
+    problem: &mut RecodingProblem<'_>,
+    requirement: &Requirement,
+) -> Option<RecodingSolution> {
+    let solution = problem.solve(requirement, None)?;
+    let Some(most) = problem.settings.max_waiting.filter(|_| problem.settings.may_hold()) else {
+        return Some(solution);
+    };
+    let rare = shortfall::rare_patients(problem, &solution, least_size(problem, requirement));
+    if rare.is_empty() || rare.len() > most as usize {
+        return Some(solution);
+    }
+    problem.held = rare;
+    problem.solve(requirement, None).or(Some(solution))
+}
+
+/// The worst unmet need, with the ways out that meet all needs of these `tables`.
+fn conflict(
+    problem: &RecodingProblem<'_>,
+    requirement: &Requirement,
+    solution: &RecodingSolution,
+    tables: &[Observations],
+) -> Option<(Conflict, Words)> {
+    let unmet = shortfall::worst(problem, solution)?;
+    let class_size = least_size(problem, requirement);
+    let attempt = Attempt {
+        needs: problem.attributes.iter().filter_map(|own| own.need.clone()).collect(),
+        rare_patients: shortfall::rare_patients(problem, solution, class_size).len(),
+        patients: problem.cohort.count(),
+        class_size,
+    };
+    Some(attempt.explain(&unmet, problem.settings, |settings| {
+        RecodingProblem::new(tables.to_vec(), settings).is_ok_and(|mut trial| {
+            let solution = solve_with_waiting(&mut trial, requirement);
+            solution.is_some_and(|solution| shortfall::worst(&trial, &solution).is_none())
+        })
+    }))
+}
+
+fn least_size(problem: &RecodingProblem<'_>, requirement: &Requirement) -> usize {
+    problem.relaxed(requirement).as_ref().unwrap_or(requirement).k()
+}
