@@ -210,7 +210,7 @@ fn end_of_part(text: &str) -> usize {
 struct Source<'a> {
     input: &'a mut dyn Read,
     decoder: Decoder,
-    encoding: &'static Encoding,
+    pub encoding: &'static Encoding,
     /// The bytes that were read but are not decoded yet.
     bytes: Vec<u8>,
     /// How many bytes became text.

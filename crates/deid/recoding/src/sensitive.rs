@@ -33,7 +33,7 @@ impl SensitiveColumn {
         settings: &RecodingSettings<'_>,
     ) -> Result<SensitiveColumn, TableError> {
         // Spellings with one meaning are one value.
-        let (mut meanings, mut spellings) = (std::collections::HashMap::default(), Vec::new());
+        let (mut meanings, mut spellings) = (HashMap::default(), Vec::new());
         let mut codes = Vec::new();
         for value in &column.values {
             codes.push(*meanings.entry(meaning(value).into_owned()).or_insert_with(|| {

@@ -13,15 +13,15 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::needs::{Calendar, NamedItem, Needs, Precision};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
 use medveil_report::{FileReport, Host, Item};
 use medveil_schema::variables::Place;
 use medveil_schema::{Column, Table};
+use medveil_study::flattened::{FlatAccount, shifts_dates};
 use medveil_words::Text;
 
-use crate::flattened::{FlatAccount, shifts_dates};
 use crate::listing::groups_files;
-use crate::request::Request;
-use crate::source::Source;
 
 /// The variables of a release so far.
 pub(crate) struct Account<'a> {

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::detect::{ColumnFinding, Evidence};
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::hierarchy::Hierarchy;
 use medveil_deid_core::hierarchy::file::{FileTrouble, read_directory};
+use medveil_deid_core::hierarchy::{self, Hierarchy};
 use medveil_deid_core::input::headers;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
@@ -19,18 +19,16 @@ use medveil_deid_core::metric::Metric;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::plan::Knows;
 use medveil_deid_core::search::{Attribute, Problem, Recoding};
-use medveil_deid_core::utility::{Table as Columns, Workload, WorkloadReport};
-use medveil_deid_core::{hierarchy, utility};
+use medveil_deid_core::utility::{self, Table as Columns, Workload, WorkloadReport};
 use medveil_errors::{Coded, message};
+use medveil_intake::discovery::{Discovery, only};
+use medveil_intake::error::DatasetError;
+use medveil_intake::inputs::parts;
+use medveil_intake::packing::{Output, Packing};
+use medveil_intake::side_file::SideFile;
+use medveil_intake::source::{Source, SourceError, cache_heads, open, single};
 use medveil_table::{Column, Counted, Distinct, Hidden, Recoded, Roles, Sought, Survey};
 use sha2::{Digest as _, Sha256};
-
-use crate::discovery::{Discovery, only};
-use crate::error::DatasetError;
-use crate::intake::parts;
-use crate::packing::{Output, Packing};
-use crate::side_file::SideFile;
-use crate::source::{Source, SourceError, cache_heads, open, single};
 
 /// The input and the requirements of a generalisation.
 pub struct Anonymization<'a> {
@@ -316,7 +314,7 @@ fn check_roles(request: &Anonymization<'_>) -> Result<(), DatasetError> {
 
 /// The kinds of values in the columns of a table.
 fn columns(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, DatasetError> {
-    let found = crate::kinds::thorough(source, job);
+    let found = medveil_intake::kinds::thorough(source, job);
     found.map_err(|error| in_file(&source.path, error))
 }
 

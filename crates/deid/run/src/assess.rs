@@ -9,13 +9,12 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::ReleaseModel;
 use medveil_deid_core::risk::{Population, PopulationRisk, SampleError};
+use medveil_intake::discovery::only;
+use medveil_intake::error::DatasetError;
+use medveil_intake::source::open;
 use medveil_table::{Attributes, TableInput};
 use medveil_words::Language;
 use serde_json::{Value, json};
-
-use crate::discovery::only;
-use crate::error::DatasetError;
-use crate::source::open;
 
 /// A table that has been measured.
 pub struct Assessed {

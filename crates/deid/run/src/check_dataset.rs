@@ -4,13 +4,13 @@
 use std::collections::BTreeSet;
 
 use medveil_deid_core::job::Job;
+use medveil_drafting::check::{Question, require_review};
+use medveil_drafting::input_tables::InputTables;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::source::Sources;
 use medveil_schema::{Index, Schema};
 
-use crate::check::{Question, require_review};
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::schema::InputTables;
-use crate::source::Sources;
 use crate::{fingerprint, pipeline, residual};
 
 /// What a run on all records of a dataset would decide.
@@ -46,7 +46,7 @@ pub fn index_dataset(
     job: &Job<'_>,
 ) -> Result<Index, DatasetError> {
     let mut sources = list(request)?.files;
-    crate::source_dictionary::variables::follow_places(schema, &mut sources);
+    medveil_drafting::source_dictionary::variables::follow_places(schema, &mut sources);
     let mut indexer =
         InputTables::of_run(request, &sources, job).index(schema, Some(request.plan))?;
     residual::collect(&sources, indexer.identifiers(), job)?;

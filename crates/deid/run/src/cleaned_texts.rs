@@ -10,18 +10,17 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::text_issues::TextIssue;
 use medveil_errors::io_error;
+use medveil_intake::discovery::open_content;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Format, cda};
+use medveil_intake::packing::Packing;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
 use medveil_report::Warning;
 use medveil_risk::{Column, Grain, Layout, Linker, Record, Role};
 use medveil_schema::ValueType;
 use medveil_scratch::Content;
 use medveil_words::{Text, words};
-
-use crate::discovery::open_content;
-use crate::error::DatasetError;
-use crate::formats::{Format, cda};
-use crate::packing::Packing;
-use crate::request::Request;
-use crate::source::Source;
 
 /// Lets the measure read the notes that were released as files, as it reads a column of notes.
 pub(crate) fn measure(

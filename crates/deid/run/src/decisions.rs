@@ -12,16 +12,15 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::refusers::patient_key;
 use medveil_deid_core::study::Study;
 use medveil_errors::Coded as _;
+use medveil_intake::error::DatasetError;
+use medveil_intake::place::Place;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
 use medveil_recoding::register::Register;
 use medveil_recoding::{LocalRecoding, TraitOutcome};
 use medveil_scratch::SpillStore;
+use medveil_study::succession::Succession;
 use medveil_table::TableOutcome;
-
-use crate::error::DatasetError;
-use crate::place::Place;
-use crate::request::Request;
-use crate::source::Source;
-use crate::succession::Succession;
 
 /// The recorder for a release that is written into `folder`.
 pub(super) fn recorder(

@@ -4,15 +4,18 @@
 use std::path::Path;
 
 use medveil_deid_core::job::Job;
+use medveil_drafting::check::Question;
 use medveil_errors::Message;
+use medveil_intake::error::DatasetError;
+use medveil_intake::output_folders::OutputFolders;
+use medveil_intake::request::{Released, Request, RunOutcome};
+use medveil_intake::source::Sources;
+use medveil_intake::stage::Stage;
+use medveil_study::study_record::StudyRecord;
+use medveil_study::study_record::pipeline::Pipeline;
 
-use crate::check::Question;
-use crate::error::DatasetError;
 use crate::identity::files::CrosswalkFile;
-use crate::output_folders::OutputFolders;
-use crate::request::{Released, Request, RunOutcome};
-use crate::stage::Stage;
-use crate::study_record::StudyRecord;
+use crate::verify::verify;
 use crate::{identity, refusals};
 
 /// De-identifies all inputs into the folder `out`.
@@ -85,7 +88,7 @@ fn release(
     let sources = crate::prepare::for_run(request, job)?;
     let mut stage = out.stage(request.inputs, overwrite)?;
     let mut outcome = match record {
-        Some(record) => record.release(request, sources, &stage, job)?,
+        Some(record) => record.release(&Stages, request, sources, &stage, job)?,
         None => crate::withhold::release_readable(request, sources, None, stage.path(), job)?,
     };
     if let Some(first) = outcome.released.report.files.first_mut() {
@@ -139,4 +142,28 @@ fn write_papers(
             .map_err(|error| DatasetError::File { file, error })?;
     }
     Ok(())
+}
+
+/// The stages of this crate.
+struct Stages;
+
+impl Pipeline for Stages {
+    fn sources(&self, request: &Request<'_>, job: &Job<'_>) -> Result<Sources, DatasetError> {
+        crate::prepare::for_run(request, job)
+    }
+
+    fn release(
+        &self,
+        request: &Request<'_>,
+        sources: Sources,
+        record: &StudyRecord,
+        folder: &Path,
+        job: &Job<'_>,
+    ) -> Result<RunOutcome, DatasetError> {
+        crate::withhold::release_readable(request, sources, Some(record), folder, job)
+    }
+
+    fn is_intact(&self, folder: &Path, job: &Job<'_>) -> bool {
+        verify(&folder.join("receipt.json"), None, job).is_ok_and(|checks| checks.holds())
+    }
 }

@@ -11,13 +11,12 @@ use std::path::Path;
 
 use medveil_deid_core::receipt::{FORMAT_V1, FileReceipt, HexHash, Receipt};
 use medveil_errors::{Message, message};
+use medveil_intake::error::DatasetError;
+use medveil_intake::own_files::{BANDS, FILE};
+use medveil_intake::packing::Packing;
+use medveil_intake::receipt_path::is_inside;
 use medveil_platform::paths;
 use sha2::{Digest as _, Sha256};
-
-use crate::dictionary::{BANDS, FILE};
-use crate::error::DatasetError;
-use crate::packing::Packing;
-use crate::receipt_path::is_inside;
 
 /// The digests of the data dictionary and the packed files in `folder`.
 pub(crate) fn of_release(

@@ -19,7 +19,12 @@ use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{Contradiction, FileReceipt, Receipt};
 use medveil_deid_core::study::{MasterKey, Study};
+use medveil_drafting::released_variables;
 use medveil_errors::{Coded, Message, message, phrase};
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Format, Structure};
+use medveil_intake::request::Request;
+use medveil_intake::source::{open, parts, released};
 use medveil_platform::paths;
 use medveil_report::{FileReport, Warning};
 use medveil_schema::Table;
@@ -27,12 +32,7 @@ use medveil_table::Tie;
 use medveil_words::Words;
 use serde::{Deserialize, Serialize};
 
-use crate::error::DatasetError;
-use crate::formats::{Format, Structure};
 use crate::linked::{LinkedTable, PatientComparison};
-use crate::released_variables;
-use crate::request::Request;
-use crate::source::{open, parts, released};
 use crate::verify::verify;
 
 /// The earlier releases that were read.
@@ -270,9 +270,11 @@ fn of_file(
     let path = paths::join(folder, &file.path);
     let shown = || path.display().to_string();
     let columns = file.patients.as_ref().expect("only tables that tell patients are read");
-    if let Some(table) = crate::cluster::released(&path) {
+    if let Some(table) = medveil_intake::cluster::released(&path) {
         // They stay on the cluster, which adds them when it compares.
-        table.read_patients(&shown(), &file.format, columns).map_err(crate::cluster::failed)?;
+        table
+            .read_patients(&shown(), &file.format, columns)
+            .map_err(medveil_intake::cluster::failed)?;
         return Ok(Persons::default());
     }
     if file.format == medveil_table::IN_PARTS {

@@ -9,16 +9,16 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::receipt::files_root;
 use medveil_deid_core::study::Study;
+use medveil_drafting::input_tables::InputTables;
+use medveil_intake::error::DatasetError;
+use medveil_intake::inputs as intake;
+use medveil_intake::inputs::Scope;
+use medveil_intake::layouts::Layouts;
+use medveil_intake::scanned::scan_sources;
+use medveil_intake::source::Sources;
 use medveil_schema::{Index, Schema, Table};
 use medveil_table::Written;
 use serde::Serialize;
-
-use crate::error::DatasetError;
-use crate::intake::{self, Scope};
-use crate::layouts::Layouts;
-use crate::scan::scan_sources;
-use crate::schema::InputTables;
-use crate::source::Sources;
 
 /// The fingerprint of a dataset.
 #[derive(Clone, Debug)]

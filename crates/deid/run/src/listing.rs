@@ -9,10 +9,9 @@ use medveil_deid_core::job::Counts;
 use medveil_deid_core::loss::Loss;
 use medveil_deid_core::merkle::Checkpoints;
 use medveil_deid_core::receipt::{FileReceipt, MAX_DETAILED_FILES, RuleReceipt};
+use medveil_intake::source::Source;
 use medveil_report::{FileReport, Warning};
 use medveil_words::Words;
-
-use crate::source::Source;
 
 /// Whether the files are so many, or so small, that an entry for each would outweigh the data.
 pub(super) fn groups_files(sources: &[Source]) -> bool {

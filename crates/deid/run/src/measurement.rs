@@ -9,13 +9,12 @@ use medveil_deid_core::confirmation::Unconfirmed;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::model::{Model, ModelKind};
 use medveil_deid_core::plan::Plan;
+use medveil_intake::formats::{Format, cda};
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
 use medveil_report::FileReport;
 use medveil_risk::Linker;
 use medveil_schema::{Role, Schema};
-
-use crate::formats::{Format, cda};
-use crate::request::Request;
-use crate::source::Source;
 
 /// Measures the released tables. Unless the rules have their own estimate for each table, `reports`
 /// and with them the receipt get the figures for the plan's assumption.
@@ -89,31 +88,6 @@ pub(super) fn add_format(measurement: &mut Measurement, patients: &FileReport, p
         sought: risk.persons,
         complete: risk.exact,
     });
-}
-
-/// Adds the searches that use columns which only earlier deliveries have. Whoever knows more can
-/// make each of these searches too.
-pub(super) fn add_earlier_columns(measurement: &mut Measurement, with_columns: &Measurement) {
-    let all = measurement.grades.iter().chain(&with_columns.grades);
-    let stated: BTreeSet<Knowledge> = all.map(|grade| grade.knows).collect();
-    let with_stronger = |grade: &Grade| {
-        let stronger = stated.iter().filter(|knows| exceeds_knowledge(**knows, grade.knows));
-        Vec::from_iter(stronger.map(|&knows| Grade { knows, ..*grade }).chain([*grade]))
-    };
-    with_columns.grades.iter().flat_map(with_stronger).for_each(|grade| measurement.add(grade));
-    measurement.upper_grades.extend(with_columns.upper_grades.iter().flat_map(with_stronger));
-}
-
-/// Whether `more` has all of `less`, and something else.
-fn exceeds_knowledge(more: Knowledge, less: Knowledge) -> bool {
-    use Knowledge::{Chart, Demographics, EveryVisit, Everything, OneVisit, TwoDates};
-    more != less
-        && matches!(
-            (more, less),
-            (Everything, _)
-                | (Chart | EveryVisit, Demographics | OneVisit)
-                | (OneVisit | TwoDates, Demographics)
-        )
 }
 
 /// Whether requirements that hold for the recognised columns are shown to hold for a recipient who

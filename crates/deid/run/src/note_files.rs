@@ -6,18 +6,16 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Unmatched;
+use medveil_intake::formats::{Format, cda};
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
 use medveil_recoding::LocalRecoding;
 use medveil_report::Warning;
 use medveil_schema::Table;
+use medveil_study::needs::files::NOTE_FILES;
 use medveil_words::words;
 
-use crate::formats::{Format, cda};
-use crate::request::Request;
-use crate::source::Source;
 use crate::visits::Labels;
-
-/// Among the needed columns, this name keeps the note files.
-pub const NOTE_FILES: &str = "note-files";
 
 /// The note files of a release whose visits are recoded.
 #[derive(Clone, Copy)]

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::study::Study;
 use medveil_errors::Language;
+use medveil_intake::file_names::could_identify;
 use medveil_report::Warning;
 use medveil_words::Words;
-
-use crate::file_names::could_identify;
 
 /// One warning for each reason. Names that could identify a person become `*`.
 pub(super) fn warnings(study: &Study) -> Vec<Warning> {

@@ -8,19 +8,21 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::study::Study;
+use medveil_intake::discovery::list;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Format, documents, sheets};
+use medveil_intake::inputs::Scope;
+use medveil_intake::layouts::{Layouts, names};
+use medveil_intake::receipt_path::is_inside;
+use medveil_intake::request::Request;
+use medveil_intake::source::{Sources, read_error};
+use medveil_intake::{file_names, inputs as intake};
+use medveil_study::study_record::StudyRecord;
 use medveil_table::ParquetDescription;
 
-use crate::error::DatasetError;
-use crate::formats::{Format, documents, sheets, text_names};
 use crate::identity::notes;
-use crate::intake::Scope;
-use crate::layouts::{Layouts, names};
-use crate::receipt_path::is_inside;
-use crate::request::Request;
-use crate::source::{Sources, read_error};
-use crate::study_record::StudyRecord;
+use crate::records::text_names;
 use crate::verify::described;
-use crate::{file_names, intake};
 
 /// The sources of a new run.
 pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, DatasetError> {
@@ -79,7 +81,7 @@ pub(super) fn for_receipt(
     for source in &mut sources.files {
         let Some(file) = files.get(source.name.as_str()) else { continue };
         *source = described(source.clone(), file);
-        source.binds_as_registered = crate::registered::is_bound(file);
+        source.binds_as_registered = medveil_study::registered::is_bound(file);
         let zone = ParquetDescription::parse(&file.format).zone;
         if let Some((table, zone)) = source.parquet.as_mut().zip(zone) {
             *table = table.in_zone(zone).map_err(|error| read_error(&source.path, error))?;
@@ -105,19 +107,4 @@ pub(super) fn read_as_stored(receipt: &Receipt, study: &Study) -> Option<bool> {
         Some(file) => Some(!ParquetDescription::parse(&file.format).by_value),
         None => study.reads_tables_as_stored().or(find(Format::Csv).is_none().then_some(false)),
     }
-}
-
-/// Finds the data of `inputs`, and repairs its tables unless they are read as stored.
-pub(super) fn list(
-    inputs: &[PathBuf],
-    layouts: Layouts,
-    delimiter: Option<u8>,
-    as_stored: bool,
-) -> Result<Sources, DatasetError> {
-    let mut sources = intake::list_as(inputs, Scope::ByContent, as_stored, layouts)?;
-    if !as_stored {
-        intake::follow_delimiter(&mut sources, delimiter)?;
-        intake::correct_reading(&mut sources)?;
-    }
-    Ok(sources)
 }

@@ -17,15 +17,15 @@ use medveil_deid_core::flat::Sink;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_fhir::recode::Recoder;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
+use medveil_intake::terms::FileTerms;
 use medveil_recoding::{Generalisation, Observations};
 use medveil_report::Warning;
 use medveil_words::Words;
 
 use self::facts::Preparation;
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::source::Source;
-use crate::terms::FileTerms;
 
 pub(crate) use self::spans::Spans;
 
@@ -218,11 +218,6 @@ impl PatientTable {
 /// Sorts the labels of ages from the youngest to the missing.
 fn order_of_age(label: &str) -> (bool, usize, &str) {
     (label.is_empty(), label.len(), label)
-}
-
-/// The name under which the patients of a format are recoded.
-pub(super) fn title(format: &str) -> String {
-    format!("{format} patients")
 }
 
 /// Applies the rules to the sources of a format. Returns whether any has clinical events.

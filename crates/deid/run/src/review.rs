@@ -8,12 +8,11 @@ use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::study::Study;
+use medveil_drafting::check::objections;
 use medveil_report::{FileReport, Item, Warning};
 use medveil_schema::{Clue, Column, Join, Table};
 use medveil_words::{Text, Words, words};
 use serde_json::Value;
-
-use crate::check::objections;
 
 /// A join in words.
 pub fn describe_join(join: &Join) -> Words {

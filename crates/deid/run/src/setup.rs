@@ -18,13 +18,13 @@ use medveil_deid_core::plan::{Plan, PlanError, builtin};
 use medveil_deid_core::study::{Handover, MasterKey, RecordPlace, Study};
 use medveil_deid_core::utility::Task;
 use medveil_errors::Coded;
+use medveil_intake::key_file::{self, KeyFileError};
 use medveil_persons::register::{Finding, Register};
 use medveil_schema::Schema;
+use medveil_study::registered;
 use zeroize::Zeroizing;
 
 use crate::Request;
-use crate::key_file::{self, KeyFileError};
-use crate::registered;
 
 /// The options of a run, as in `medveil deid`. All of them are optional.
 #[derive(Default)]
@@ -50,7 +50,7 @@ pub struct RunOptions {
     pub needs: Option<Needs>,
     /// Declarations that override schema inference.
     pub schema: Option<Schema>,
-    /// What a node's [earlier deliveries](crate::recall_file) tell the check, by file.
+    /// What a node's [earlier deliveries](medveil_study::recall_file) tell the check, by file.
     pub recalled: BTreeMap<String, Recalled>,
     /// Whether to refuse the run while a question about its columns is open.
     pub require_reviewed: bool,
@@ -103,9 +103,13 @@ impl RunOptions {
     pub fn earlier_version(&self, newest: &Plan) -> Option<Plan> {
         let name = &newest.head.name;
         let study = self.study.as_deref().unwrap_or(name);
-        let version =
-            crate::study_record::plan_version(name, study, self.key.as_deref()?, &self.earlier)
-                .filter(|version| *version < newest.head.version)?;
+        let version = medveil_study::study_record::plan_version(
+            name,
+            study,
+            self.key.as_deref()?,
+            &self.earlier,
+        )
+        .filter(|version| *version < newest.head.version)?;
         let plan = Plan::from_toml(builtin::text(&format!("{name}@{version}"))?).ok()?;
         self.apply(plan).ok()
     }

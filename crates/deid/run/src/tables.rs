@@ -4,13 +4,12 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, Privacy};
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 use medveil_deid_core::search::SearchResult;
+use medveil_intake::error::DatasetError;
+use medveil_intake::place::Place;
+use medveil_intake::request::Request;
+use medveil_intake::source::{Source, open};
+use medveil_intake::terms::FileTerms;
 use medveil_table::{Protection, TableContext, TableOutcome};
-
-use crate::error::DatasetError;
-use crate::place::Place;
-use crate::request::Request;
-use crate::source::{Source, open};
-use crate::terms::FileTerms;
 
 /// Applies the plan to one table. It searches for a generalisation, unless the run recodes locally.
 /// Without a `place`, it writes nothing.

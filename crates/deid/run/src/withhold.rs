@@ -1,4 +1,4 @@
-//! Runs the pipeline without the files whose [loss](crate::losses) a person has accepted.
+//! Runs the pipeline without the files whose [loss](medveil_intake::losses) a person has accepted.
 //!
 //! A fault may show in the last record of a file, after its patients were counted. The run then
 //! starts again without the file. So a release is always that of the readable files alone.
@@ -8,18 +8,20 @@ use std::path::Path;
 use medveil_deid_core::error::Trouble;
 use medveil_deid_core::job::Job;
 use medveil_errors::phrase;
+use medveil_intake::error::DatasetError;
+use medveil_intake::input_versions::InputVersions;
+use medveil_intake::losses::names::{NameSource, require_names};
+use medveil_intake::losses::{Loss, gaps, require_accepted, search};
+use medveil_intake::place::clear;
+use medveil_intake::request::{Released, Request, RunOutcome};
+use medveil_intake::source::Sources;
 use medveil_report::Warning;
 use medveil_schema::Schema;
+use medveil_study::study_record::StudyRecord;
 use medveil_words::{Words, counted};
 
-use crate::error::DatasetError;
-use crate::input_versions::InputVersions;
-use crate::losses::names::{NameSource, require_names};
-use crate::losses::{Loss, gaps, require_accepted, search};
+use crate::loss_search::take_probed;
 use crate::pipeline;
-use crate::request::{Released, Request, RunOutcome};
-use crate::source::Sources;
-use crate::study_record::StudyRecord;
 
 /// Runs the plan into the empty `folder`.
 ///
@@ -85,7 +87,7 @@ fn run(
         // One more pass finds all other losses. Otherwise each would cost a run, or a stop.
         if !losses.is_empty() && !is_probed {
             is_probed = true;
-            losses.extend(search::take_probed(request, sources, job)?);
+            losses.extend(take_probed(request, sources, job)?);
             versions.check()?;
         }
         check(&losses)?;
@@ -171,17 +173,7 @@ fn describe(released: &mut Released, sources: Sources, dictionary: &Schema) {
     released.skipped.sort();
     let explanations = sources.explanations.into_iter();
     released.notes.extend(explanations.map(|(name, words)| (name, vec![words])));
-    crate::file_names::note_origins(&sources.files, &mut released.notes);
-}
-
-/// Removes what an abandoned attempt has written.
-pub(super) fn clear(folder: &Path) -> Result<(), DatasetError> {
-    let remove = |entry: std::io::Result<std::fs::DirEntry>| {
-        let path = entry?.path();
-        if path.is_dir() { std::fs::remove_dir_all(path) } else { std::fs::remove_file(path) }
-    };
-    let cleared = folder.read_dir().and_then(|mut entries| entries.try_for_each(remove));
-    cleared.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })
+    medveil_intake::file_names::note_origins(&sources.files, &mut released.notes);
 }
 
 /// Tells the recipient that the release is incomplete. Only the steward learns the names.

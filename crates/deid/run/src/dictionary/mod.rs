@@ -18,6 +18,8 @@ use medveil_deid_core::needs::Calendar;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::study::Study;
+use medveil_intake::error::DatasetError;
+use medveil_intake::own_files::{BANDS, FILE};
 use medveil_recoding::TraitOutcome;
 use medveil_report::{FileReport, Item, LocalRecoding, changed_analyses};
 use medveil_schema::variables::Notation;
@@ -26,13 +28,6 @@ use medveil_words::{Words, words};
 
 use self::bands::Bands;
 use crate::consequences::{self, ChangeNote};
-use crate::error::DatasetError;
-
-/// Its name in the release. It is no `.csv`, so that scripts which load every table skip it.
-pub(super) const FILE: &str = "data-dictionary.md";
-
-/// The bounds of its bands, for programs.
-pub(super) const BANDS: &str = "data-dictionary.json";
 
 /// The dictionary of the files so far, in both languages: the recipient's is unknown.
 pub(super) struct DataDictionary<'a>([LanguageEdition<'a>; 2]);

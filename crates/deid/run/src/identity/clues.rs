@@ -6,12 +6,12 @@ use medveil_deid_core::action::ShiftedDates;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_documents::cda::{ATTRIBUTES, number_rank};
+use medveil_intake::formats::{cda, texts};
+use medveil_intake::source::Source;
 use medveil_notes::{Cleaner, Scope};
 
 use super::documents::{DocumentNumber, is_link};
 use super::registry::{PatientRegistry, key};
-use crate::formats::{cda, texts};
-use crate::source::Source;
 
 /// The numbers that may lead to a note's patient, each as its [`key`].
 #[derive(Default)]

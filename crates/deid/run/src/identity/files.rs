@@ -6,12 +6,11 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::identity::Crosswalk;
 use medveil_errors::{io_error, message};
-
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::side_file::SideFile;
-use crate::stage::{Stage, StageError};
-use crate::temporary;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::side_file::{SideFile, resolved};
+use medveil_intake::stage::{Stage, StageError};
+use medveil_intake::temporary;
 
 /// A crosswalk's file, which only its owner can read. Nothing is left of it unless its stage
 /// is published.
@@ -53,15 +52,6 @@ pub(crate) fn prepare<'a>(
 impl CrosswalkFile<'_> {
     pub(crate) fn add_to(self, stage: &mut Stage) -> Result<(), StageError> {
         stage.add(self.file.with_bytes(self.crosswalk.take())?)
-    }
-}
-
-/// A path without links, as far as it exists.
-pub fn resolved(path: &Path) -> io::Result<PathBuf> {
-    let path = std::path::absolute(path)?;
-    match (path.canonicalize(), path.parent().zip(path.file_name())) {
-        (Err(_), Some((parent, name))) => Ok(resolved(parent)?.join(name)),
-        (whole, _) => whole,
     }
 }
 

@@ -3,7 +3,6 @@
 mod clues;
 pub(super) mod documents;
 pub(super) mod files;
-pub(crate) mod note_patient;
 pub(super) mod notes;
 mod registry;
 mod tables;
@@ -16,16 +15,16 @@ use medveil_deid_core::pipeline;
 use medveil_deid_core::study::Study;
 use medveil_errors::{Message, message, phrase};
 use medveil_hl7::RecentSegments;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Format, messages};
+use medveil_intake::request::Request;
+use medveil_intake::source::{Source, content};
 use medveil_report::Warning;
 use medveil_schema::Schema;
 use medveil_scratch::Content;
 
 pub(crate) use self::clues::PatientClues;
 pub(crate) use self::tables::released_number;
-use crate::error::DatasetError;
-use crate::formats::{Format, messages};
-use crate::request::Request;
-use crate::source::{Source, content};
 
 /// Does other work, and meanwhile reads the patients for [`resolve`], which reports any failure.
 pub(super) fn read_beside<T>(

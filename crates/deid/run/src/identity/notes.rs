@@ -12,17 +12,18 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Rule;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::phrase;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Format, cda};
+use medveil_intake::request::Request;
+use medveil_intake::source::note_patient::NotePatient;
+use medveil_intake::source::{Source, Sources};
 use medveil_report::Warning;
 use medveil_schema::{Column, Table};
 
 use super::clues::PatientClues;
 use super::documents::{DocumentPatients, is_link};
-use super::note_patient::NotePatient;
 use super::registry::{PatientRegistry, RegistryEntry};
-use crate::error::DatasetError;
-use crate::formats::{Format, cda, text_names};
-use crate::request::Request;
-use crate::source::{Source, Sources};
+use crate::records::text_names;
 
 /// Sets the patients of the sources, and moves their notes to `patients/PSEUDONYM/`.
 pub(crate) fn link(
@@ -79,7 +80,7 @@ pub(crate) fn link(
         };
         let patient: &Arc<NotePatient> = patients.entry(number).or_insert_with(|| {
             let entry = &registry.patients[number];
-            Arc::new(NotePatient::new(request, (number, entry), dates.as_ref(), &mut naming))
+            Arc::new(note_patient(request, (number, entry), dates.as_ref(), &mut naming))
         });
         if is_note {
             source.rename(format!("{}{}", patient.folder, source.name));
@@ -145,42 +146,39 @@ pub(crate) fn pseudonyms(
 /// The action that gives the pseudonyms of each table's patients, or those of a kind of number.
 type PseudonymActions<'a> = BTreeMap<(Option<&'a str>, Kind), Option<Box<dyn Transform>>>;
 
-impl NotePatient {
-    fn new<'a>(
-        request: &Request<'_>,
-        (number, entry): (&str, &RegistryEntry<'a>),
-        dates: Option<&ShiftedDates>,
-        naming: &mut PseudonymActions<'a>,
-    ) -> NotePatient {
-        let Request { plan, study, .. } = *request;
-        let cell = entry.cell.as_ref();
-        let stated = entry.in_document.as_ref();
-        let (kind, value) = stated.map_or((Kind::PatientId, number), |(kind, own)| (*kind, &**own));
-        // An action that cannot be bound stops the release of its own file.
-        let action =
-            naming.entry((cell.map(|(table, ..)| &*table.file), kind)).or_insert_with(|| {
-                let Some((table, column, _)) = cell else {
-                    return text_names::naming(kind, plan, study).ok()?;
-                };
-                pseudonyms(request, table, column)
-            });
-        let value = cell.map_or(value, |(.., value)| value);
-        let released = study.patients().and_then(|index| index.released_number(number));
-        let value = released.unwrap_or(value);
-        let name = action.as_deref().map(|action| text_names::pseudonym(action, value, study));
-        let is_excluded = matches!(name, Some(Ok(None)));
-        let name = name.and_then(Result::ok).flatten().filter(|name| !name.is_empty());
-        // A birth date that nobody knows would pass for an event, and be released to the day.
-        let knows_birth = entry.identifiers.iter().any(|(kind, _)| *kind == Kind::BirthDate)
-            || rule_for(request, Kind::BirthDate)
-                .is_some_and(|rule| change(rule) == Change::Shifted);
-        NotePatient {
-            number: number.to_owned(),
-            identifiers: entry.identifiers.iter().cloned().collect(),
-            dates: dates.filter(|_| knows_birth).cloned(),
-            is_excluded,
-            folder: name.map(|name| format!("{FOLDER}{name}/")).unwrap_or_default(),
-        }
+/// What the cleaning of notes may know of the patient with this entry.
+fn note_patient<'a>(
+    request: &Request<'_>,
+    (number, entry): (&str, &RegistryEntry<'a>),
+    dates: Option<&ShiftedDates>,
+    naming: &mut PseudonymActions<'a>,
+) -> NotePatient {
+    let Request { plan, study, .. } = *request;
+    let cell = entry.cell.as_ref();
+    let stated = entry.in_document.as_ref();
+    let (kind, value) = stated.map_or((Kind::PatientId, number), |(kind, own)| (*kind, &**own));
+    // An action that cannot be bound stops the release of its own file.
+    let action = naming.entry((cell.map(|(table, ..)| &*table.file), kind)).or_insert_with(|| {
+        let Some((table, column, _)) = cell else {
+            return text_names::naming(kind, plan, study).ok()?;
+        };
+        pseudonyms(request, table, column)
+    });
+    let value = cell.map_or(value, |(.., value)| value);
+    let released = study.patients().and_then(|index| index.released_number(number));
+    let value = released.unwrap_or(value);
+    let name = action.as_deref().map(|action| text_names::pseudonym(action, value, study));
+    let is_excluded = matches!(name, Some(Ok(None)));
+    let name = name.and_then(Result::ok).flatten().filter(|name| !name.is_empty());
+    // A birth date that nobody knows would pass for an event, and be released to the day.
+    let knows_birth = entry.identifiers.iter().any(|(kind, _)| *kind == Kind::BirthDate)
+        || rule_for(request, Kind::BirthDate).is_some_and(|rule| change(rule) == Change::Shifted);
+    NotePatient {
+        number: number.to_owned(),
+        identifiers: entry.identifiers.iter().cloned().collect(),
+        dates: dates.filter(|_| knows_birth).cloned(),
+        is_excluded,
+        folder: name.map(|name| format!("{FOLDER}{name}/")).unwrap_or_default(),
     }
 }
 

@@ -7,19 +7,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::cell::{identity, is_missing};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::Format;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
+use medveil_intake::table_cells::read;
+use medveil_intake::terms::FileTerms;
 use medveil_persons::loose;
 use medveil_schema::{Cells, Column, ColumnRoles, Role, Table};
 
 use super::clues::PatientClues;
 use super::documents::{DocumentNumber, is_link};
 use super::tables::released_number;
-use crate::error::DatasetError;
-use crate::formats::Format;
-use crate::request::Request;
 use crate::residual;
-use crate::schema::read;
-use crate::source::Source;
-use crate::terms::FileTerms;
 
 /// The patients who have the wanted numbers.
 pub(super) struct PatientRegistry<'a> {

@@ -7,14 +7,13 @@ use medveil_deid_core::cell::{identity, same_header};
 use medveil_deid_core::identity::{Demographics, Identifier, Linker, Mention};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::source::{Source, open};
+use medveil_intake::table_cells::{read, tolerate};
+use medveil_intake::terms::FileTerms;
 use medveil_schema::{Cells, ColumnRoles, Role, Schema, Table};
 use medveil_table::{SUBJECT_KINDS, subject_of};
-
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::schema::{read, tolerate};
-use crate::source::{Source, open};
-use crate::terms::FileTerms;
 
 /// The column whose pseudonyms name a table's patients in other formats, if the plan removes the
 /// kind of their key there.

@@ -7,18 +7,18 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::pipeline as parallel;
 use medveil_errors::phrase;
+use medveil_intake::cluster;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::source::{Source, open};
+use medveil_intake::terms::FileTerms;
 use medveil_table::{
     Grain, SharedFacts, TableContext, TableInput, TableSummary, Terms, WantedFacts,
 };
 
 use super::schema::Schema;
-use crate::cluster;
 use crate::earlier::EarlierReleases;
-use crate::error::DatasetError;
 use crate::records::RecordFormats;
-use crate::request::Request;
-use crate::source::{Source, open};
-use crate::terms::FileTerms;
 
 /// The plan, ready to be applied to every file.
 pub(super) struct BoundPlan<'a> {
@@ -62,7 +62,8 @@ impl BoundTables {
         let mut looks: Vec<TableSummary> =
             parallel::map(threads, sources, |source| look(source).unwrap_or_default());
         if request.is_partial() {
-            let grains = crate::meaning::grains(request, schema.extract.schema(), sources, job)?;
+            let grains =
+                medveil_drafting::meaning::grains(request, schema.extract.schema(), sources, job)?;
             looks.iter_mut().zip(grains).for_each(|(look, grain)| look.grain = grain);
         }
         let mut shared = SharedFacts::new(contributions);

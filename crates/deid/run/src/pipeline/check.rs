@@ -6,24 +6,24 @@ use medveil_decisions::Recorded;
 use medveil_deid_core::assess::{Assessment, Earlier, Joined, Measurement, required_class};
 use medveil_deid_core::delivery::Delivered;
 use medveil_deid_core::receipt::FileReceipt;
+use medveil_drafting::check::objections;
+use medveil_drafting::meaning::messages::{DERIVED, TellingColumns};
 use medveil_errors::{Coded, Message};
+use medveil_intake::cluster;
+use medveil_intake::dictionary_entries::reads_file_name;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
 use medveil_recoding::LocalRecoding;
 use medveil_report::{FileReport, Report, Verdict, Warning, unmet_needs};
 use medveil_schema::Table;
+use medveil_study::needs::lost::Delivery;
 use medveil_words::Words;
 
 use super::release::{Release, ReleaseDetails, ReleasedPatients, compares_tables};
 use super::schema::Schema;
-use crate::check::objections;
-use crate::cluster;
 use crate::earlier::EarlierReleases;
-use crate::error::DatasetError;
 use crate::linked::{self, ComparisonResult, PatientComparison};
-use crate::meaning::messages::{DERIVED, TellingColumns};
 use crate::measurement::holds_at_upper_end;
-use crate::needs::lost::Delivery;
-use crate::request::Request;
-use crate::source_dictionary::variables::reads_file_name;
 
 /// A release that meets its plan's requirements, with its report.
 pub(super) struct Check<'a> {
@@ -60,7 +60,7 @@ impl<'a> Check<'a> {
         let mut measurement = release.measurement.clone();
         let figures = (&mut measurement, earlier.as_mut());
         let empties_too_late = release.succession.risk_with_earlier_columns.is_some();
-        let doubt = crate::layouts::hidden::absence_in_doubt(&schema.sources.files);
+        let doubt = medveil_intake::layouts::hidden::absence_in_doubt(&schema.sources.files);
         let delivered =
             release.succession.finish(request, figures, (folder, &files), doubt, schema.job)?;
         let report = match loss {
@@ -220,7 +220,7 @@ fn judge_patients_files(schema: &Schema<'_>, recoding: &LocalRecoding, report: &
 }
 
 fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report: &mut Report) {
-    crate::needs::ways_out::note(request.study, recoding.conflicts());
+    medveil_study::needs::ways_out::note(request.study, recoding.conflicts());
     let Some(privacy) = &request.plan.privacy else { return };
     let refusals = match recoding.refusals() {
         [] => unmet_needs(&privacy.for_study(request.study), &report.files),

@@ -4,17 +4,16 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid_core::job::Job;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::source::{Source, Sources, cache_heads};
+use medveil_intake::terms::FileTerms;
+use medveil_intake::trial::{SourceKey, TrialCache};
+use medveil_intake::{cluster, limits};
 use medveil_schema::locator::Purpose;
 use medveil_scratch::SpillStore;
+use medveil_study::study_record::StudyRecord;
 use medveil_table::StoredTable;
-
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::source::{Source, Sources, cache_heads};
-use crate::study_record::StudyRecord;
-use crate::terms::FileTerms;
-use crate::trial::{SourceKey, TrialCache};
-use crate::{cluster, limits};
 
 /// Files that can be released together.
 pub(super) struct Inputs<'a> {

@@ -24,7 +24,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid_core::job::Job;
+use medveil_drafting::check::{CheckFindings, TableSamples};
+use medveil_intake::error::DatasetError;
+use medveil_intake::place::Place;
+use medveil_intake::request::{Request, RunOutcome};
+use medveil_intake::source::{Source, Sources};
+use medveil_intake::table_cache::TableCache;
 use medveil_schema::locator::Purpose;
+use medveil_study::study_record::StudyRecord;
 
 use self::bound_plan::BoundPlan;
 use self::check::Check;
@@ -32,15 +39,9 @@ use self::inputs::Inputs;
 use self::profile::Profile;
 use self::recoding::{Recoding, RehearsalPolicy};
 use self::release::Release;
-pub(crate) use self::schema::SchemaDecision;
 use self::schema::{Schema, UnseenPolicy};
-use crate::check::{CheckFindings, TableSamples};
-use crate::error::DatasetError;
-use crate::place::Place;
-use crate::request::{Request, RunOutcome};
-use crate::source::{Source, Sources};
-use crate::study_record::StudyRecord;
-use crate::table_cache::TableCache;
+
+pub(crate) use self::schema::SchemaDecision;
 
 /// Writes the released files into `folder`, and returns their receipt and report.
 pub(crate) fn run(
@@ -52,8 +53,8 @@ pub(crate) fn run(
 ) -> Result<RunOutcome, DatasetError> {
     let outcome = release(Inputs::new(request, sources, record, job)?, folder);
     match outcome {
-        Ok(_) => crate::needs::files::explain(sources),
-        Err(_) => crate::needs::files::restore(sources),
+        Ok(_) => medveil_study::needs::files::explain(sources),
+        Err(_) => medveil_study::needs::files::restore(sources),
     }
     // What was stored holds for this run's plan and keys alone.
     sources.files.iter_mut().for_each(|source| source.stored = None);
@@ -78,7 +79,7 @@ fn write_within_limit<'a>(
     let release = write(schema, RehearsalPolicy::IfNeeded, None, folder)?;
     if release.needs_tightening() {
         drop(release);
-        crate::withhold::clear(folder)?;
+        medveil_intake::place::clear(folder)?;
         return write(schema, RehearsalPolicy::Always, None, folder);
     }
 
@@ -88,7 +89,7 @@ fn write_within_limit<'a>(
     }
     drop(release);
     for size in sizes {
-        crate::withhold::clear(folder)?;
+        medveil_intake::place::clear(folder)?;
         let tighter = write(schema, RehearsalPolicy::IfNeeded, Some(size), folder)?;
         if !tighter.meets_models() {
             break;
@@ -99,7 +100,7 @@ fn write_within_limit<'a>(
     }
 
     // The refusal must describe the plan as it is written.
-    crate::withhold::clear(folder)?;
+    medveil_intake::place::clear(folder)?;
     write(schema, RehearsalPolicy::IfNeeded, None, folder)
 }
 
@@ -136,11 +137,11 @@ pub(crate) fn checked_schema(
     let Profile { mut inputs, inference, samples } =
         Profile::new(Inputs::new(request, sources, record, job)?, Purpose::Release)?;
     let mut decision = schema::decide(&mut inputs, inference, &samples, UnseenPolicy::Withhold)?;
-    crate::meaning::survey(
+    medveil_drafting::meaning::survey(
         request,
         &inputs.sources.files,
         &mut decision.model,
-        crate::meaning::derived_items(request),
+        medveil_drafting::meaning::derived_items(request),
         job,
     )?;
     Ok((decision.model, decision.findings))

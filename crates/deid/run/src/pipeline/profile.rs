@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use medveil_schema::Inference;
+use medveil_drafting::check::TableSamples;
+use medveil_drafting::input_tables::InputTables;
+use medveil_drafting::source_dictionary::variables::{VariableSearch, is_named_by};
+use medveil_intake::error::DatasetError;
+use medveil_intake::source::{Source, open};
+use medveil_intake::terms::FileTerms;
+use medveil_intake::trial::SourceKey;
 use medveil_schema::locator::Purpose;
+use medveil_schema::{Inference, Schema, Table};
 
 use super::inputs::Inputs;
-use crate::check::TableSamples;
-use crate::error::DatasetError;
-use crate::schema::InputTables;
-use crate::source::{Source, open};
-use crate::source_dictionary::variables::{VariableSearch, is_named_by};
-use crate::terms::FileTerms;
-use crate::trial::{KeptProfile, ProfileKey};
 
 /// The inputs with the evidence about their columns.
 pub(super) struct Profile<'a> {
@@ -49,7 +49,7 @@ impl<'a> Profile<'a> {
                 .unwrap_or_default(),
             named_headers: named_headers(&inputs)?,
         };
-        let kept = cache.profile.get_or_try(key, |_| {
+        let kept = cache.get_or_try(key, |_| {
             let (inference, samples) = sample(&mut inputs, purpose)?;
             let (samples, sources) = (Arc::new(samples), inputs.sources.files.clone());
             Ok::<_, DatasetError>(KeptProfile { inference, samples, sources })
@@ -100,4 +100,21 @@ fn named_headers(inputs: &Inputs<'_>) -> Result<Vec<Vec<bool>>, DatasetError> {
         Ok(headers.iter().map(is_named).collect())
     };
     inputs.sources.files.iter().map(of_source).collect()
+}
+
+/// All that the profile of a trial depends on.
+#[derive(PartialEq)]
+struct ProfileKey {
+    sources: Vec<SourceKey>,
+    given: Option<Schema>,
+    remembered: Vec<Table>,
+    /// For each source, whether a rule of the plan names each of its headers.
+    named_headers: Vec<Vec<bool>>,
+}
+
+struct KeptProfile {
+    inference: Inference,
+    samples: Arc<TableSamples>,
+    /// With the places of their variables.
+    sources: Vec<Source>,
 }

@@ -2,14 +2,16 @@
 
 use medveil_deid_core::assess::{Assessment, Treatment};
 use medveil_deid_core::receipt::{Draft, FileReceipt};
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::{Figures, Released, RunOutcome};
+use medveil_intake::terms::checkpoint_mask;
+use medveil_intake::{layouts, stage};
+use medveil_study::registered;
+use medveil_study::study_record::StudyRecord;
 use serde_json::Value;
 
 use super::check::Check;
-use crate::error::DatasetError;
-use crate::request::{Figures, Released, RunOutcome};
-use crate::study_record::StudyRecord;
-use crate::terms::checkpoint_mask;
-use crate::{decisions, digests, layouts, registered, residual, stage, verify};
+use crate::{decisions, digests, residual, verify};
 
 pub(super) fn seal(
     check: Check<'_>,

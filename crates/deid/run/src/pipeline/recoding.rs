@@ -12,20 +12,21 @@ use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::relabel::{Fact, Labeller};
+use medveil_intake::cluster;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Format, cda};
+use medveil_intake::request::Request;
 use medveil_recoding::register::SharedLabels;
 use medveil_recoding::{LocalRecoding, Observations, Recoder, Tightening};
 use medveil_risk::{Breakdown, Linker};
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{Column, Table};
+use medveil_study::flattened::{FlatRecords, shifts_dates};
+use medveil_study::succession::Succession;
+use medveil_study::succession::records::title;
 
 use super::bound_plan::{BoundPlan, fault_of_all, read};
-use crate::cluster;
-use crate::error::DatasetError;
-use crate::flattened::{FlatRecords, shifts_dates};
-use crate::formats::{Format, cda};
-use crate::recoding::{PatientTable, RecodedPatients, Spans, title};
-use crate::request::Request;
-use crate::succession::Succession;
+use crate::recoding::{PatientTable, RecodedPatients, Spans};
 use crate::visits::{Labels, Visits};
 
 /// After so many rehearsals the run gives up, and is refused. Classes may have to grow again after

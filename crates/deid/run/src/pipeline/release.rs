@@ -11,10 +11,23 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
 use medveil_deid_core::receipt::FileReceipt;
+use medveil_drafting::check::JoinOutputs;
+use medveil_drafting::check::objections::DisputedColumn;
 use medveil_errors::message;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::Format;
+use medveil_intake::inputs as intake;
+use medveil_intake::losses::Loss;
+use medveil_intake::place::Place;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
+use medveil_intake::terms::FileTerms;
 use medveil_recoding::LocalRecoding;
 use medveil_report::{FileReport, Warning};
 use medveil_risk::Linker;
+use medveil_study::flattened::FlatRecords;
+use medveil_study::needs::notices;
+use medveil_study::succession::Succession;
 use medveil_table::{Protection, TableContext, TableOutcome};
 use medveil_words::Words;
 
@@ -22,27 +35,15 @@ use super::bound_plan::BoundPlan;
 use super::recoding::{Recoding, recodes_formats};
 use super::schema::Schema;
 use crate::account::Account;
-use crate::check::JoinOutputs;
-use crate::check::objections::DisputedColumn;
 use crate::dictionary::DataDictionary;
 use crate::earlier::EarlierReleases;
-use crate::error::DatasetError;
-use crate::flattened::FlatRecords;
-use crate::formats::{Format, idle_rules};
 use crate::listing::FileListing;
-use crate::losses::Loss;
-use crate::needs::notices;
 use crate::note_files::RevealingNotes;
-use crate::place::Place;
 use crate::recoding::RecodedPatients;
-use crate::records::{FormatPatients, SourceChanges, SourceTask};
-use crate::request::Request;
+use crate::records::{FormatPatients, SourceChanges, SourceTask, idle_rules};
 use crate::review::FileReviewer;
-use crate::source::Source;
-use crate::succession::Succession;
-use crate::terms::FileTerms;
 use crate::visits::Labels;
-use crate::{cleaned_texts, decisions, intake, measurement, notes, tables};
+use crate::{cleaned_texts, decisions, measurement, notes, tables};
 
 /// The written files, and what was counted while they were written.
 pub(super) struct Release<'a> {
@@ -119,11 +120,13 @@ impl<'a> Release<'a> {
             }
             listing.push(at, report, receipt);
         }
-        crate::record_store::check(schema.extract.index().identifiers())?;
+        medveil_drafting::record_store::check(schema.extract.index().identifiers())?;
         // A recorded delivery must reach the disk, which can work while the risk is measured.
         let to_sync = (schema.is_recorded && is_written).then_some(folder);
         let (synced, release) =
-            crate::stage::sync_during(to_sync, schema.job.threads, || writer.finish(listing));
+            medveil_intake::stage::sync_during(to_sync, schema.job.threads, || {
+                writer.finish(listing)
+            });
         let release = release?;
         synced.map_err(|error| DatasetError::File { file: folder.display().to_string(), error })?;
         let traits = release.recoding.as_ref().map_or(&[][..], LocalRecoding::traits);
@@ -189,10 +192,10 @@ const CLASS_FACTORS: [u64; 3] = [2, 4, 8];
 /// Whether the run has a global search that it can repeat. A cluster writes its parts only once.
 fn may_grow_classes(schema: &Schema<'_>) -> bool {
     let plan = schema.request().plan;
-    crate::succession::recodes(plan)
+    medveil_study::succession::recodes(plan)
         && !plan.recodes_locally()
         && Linker::limit(plan).is_some()
-        && crate::cluster::of(&schema.sources.files).is_none()
+        && medveil_intake::cluster::of(&schema.sources.files).is_none()
 }
 
 /// Whether patients must be followed over several tables, because the plan requires it or earlier

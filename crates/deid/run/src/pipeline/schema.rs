@@ -6,25 +6,27 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::study::Study;
+use medveil_drafting::check::{self, CheckFindings, TableSamples};
+use medveil_drafting::input_tables::{IndexTerms, InputTables};
+use medveil_drafting::source_dictionary::{self, FittedDictionary, variables};
+use medveil_intake::cluster;
+use medveil_intake::error::DatasetError;
+use medveil_intake::packing::Packing;
+use medveil_intake::request::Request;
+use medveil_intake::source::{Source, Sources};
+use medveil_intake::trial::SourceKey;
 use medveil_report::Warning;
+use medveil_schema::meaning::DerivedItems;
 use medveil_schema::{Index, Inference, Schema as Model};
+use medveil_study::needs::files::{NOTE_FILES, keep_unlisted, may_link};
+use medveil_study::needs::unmet::Offer;
+use medveil_study::study_record::{self, EarlierDays};
 use medveil_table::Spread;
 
 use super::inputs::Inputs;
 use super::profile::Profile;
-use crate::check::{self, CheckFindings, TableSamples};
-use crate::error::DatasetError;
-use crate::formats::text_names;
-use crate::needs::files::{keep_unlisted, may_link};
-use crate::needs::unmet::Offer;
-use crate::packing::Packing;
-use crate::request::Request;
-use crate::schema::{IndexTerms, InputTables};
-use crate::source::{Source, Sources};
-use crate::source_dictionary::{self, FittedDictionary, variables};
-use crate::study_record::EarlierDays;
-use crate::trial::{IndexKey, KeptIndex};
-use crate::{cluster, identity, note_files, refusals, residual, study_record};
+use crate::records::text_names;
+use crate::{identity, refusals, residual};
 
 /// All that a run knows of its input. Later stages only read it.
 pub(super) struct Schema<'a> {
@@ -53,7 +55,7 @@ impl<'a> Schema<'a> {
         source_dictionary::withhold_open(request.plan, &samples, (&mut model, &mut findings));
         drop(samples);
         variables::require_renamed(&model, &inputs.sources.files)?;
-        crate::formats::resources::outline(&mut inputs.sources.files, inputs.job);
+        medveil_intake::formats::resources::outline(&mut inputs.sources.files, inputs.job);
         let (patients, extracted) =
             identity::read_beside(inputs.request, &inputs.sources.files, inputs.job, || {
                 extract(&inputs, model, &findings)
@@ -86,7 +88,7 @@ impl<'a> Schema<'a> {
         }
         let linked = &Request { study: &study, ..*request };
         identity_warnings.extend(conflicts);
-        identity_warnings.extend(crate::meaning::group_shifts::share(linked, &extract));
+        identity_warnings.extend(medveil_drafting::meaning::group_shifts::share(linked, &extract));
         identity_warnings.extend(identity::notes::link(linked, sources, job)?);
         identity_warnings.extend(refusals::unlinked_rows(linked, extract.schema()));
         identity_warnings.extend(refusals::withhold_files(linked, sources, job)?);
@@ -175,7 +177,7 @@ pub(super) fn decide(
     model = model.with_proposed_meanings();
     if withholds {
         fitted.withhold_columns(request, sources, (&mut model, &mut findings), withheld)?;
-        model = crate::layouts::hidden::withhold(request, sources, model)?;
+        model = medveil_intake::layouts::hidden::withhold(request, sources, model)?;
     }
     variables::follow_places(&model, &mut inputs.sources.files);
     Ok(SchemaDecision { model, findings, fitted })
@@ -192,13 +194,13 @@ fn extract(
     let given = request.study.extract().map_or(&nothing, |given| &**given);
     let questions = findings.open_questions();
     let is_whole = !request.is_partial() && !sources.iter().any(|source| source.in_parts);
-    let items = crate::meaning::derived_items(request);
+    let items = medveil_drafting::meaning::derived_items(request);
     let (index, conflicts) = if is_whole {
         whole_index(inputs, &mut model)?
     } else {
         let index = request.study.extract().map(|given| given.index().record_local());
         let mut index = index.unwrap_or_default();
-        let conflicts = crate::meaning::complete(&mut model, &mut index, items);
+        let conflicts = medveil_drafting::meaning::complete(&mut model, &mut index, items);
         (index, conflicts)
     };
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
@@ -209,7 +211,7 @@ fn extract(
     let unreleased = sources.iter().filter(|source| source.releases_nothing);
     // No table has to have a column of this name.
     let mut waived = given.waived().clone();
-    waived.insert(note_files::NOTE_FILES.to_owned());
+    waived.insert(NOTE_FILES.to_owned());
     let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
         .limited_by(request.plan)
@@ -233,20 +235,20 @@ fn whole_index(
     let is_local = cluster::of(sources).is_none();
     let tables = InputTables::of_run(request, sources, inputs.job).spilling_identifiers(is_local);
     let terms = tables.index_terms(model, Some(request.plan));
-    let items = crate::meaning::derived_items(request);
+    let items = medveil_drafting::meaning::derived_items(request);
     let earlier_days = inputs.record.map(|record| record.earlier_days(model));
     let read = |model: &mut Model, terms: &IndexTerms, earlier_days: Option<&EarlierDays>| {
         let mut indexer = tables.index_by(model, terms)?;
         residual::collect(sources, indexer.identifiers(), inputs.job)?;
         match cluster::of(sources) {
             Some(cluster) => share_index(cluster, sources, model).map_err(cluster::failed)?,
-            None => crate::record_store::complete(indexer.identifiers(), inputs.job)?,
+            None => medveil_drafting::record_store::complete(indexer.identifiers(), inputs.job)?,
         }
         let mut index = match earlier_days {
             Some(days) => days.finish(indexer, request.study),
             None => study_record::finish_for_check(indexer, request.study),
         };
-        let conflicts = crate::meaning::complete(model, &mut index, items);
+        let conflicts = medveil_drafting::meaning::complete(model, &mut index, items);
         Ok::<_, DatasetError>((index, conflicts))
     };
 
@@ -254,7 +256,7 @@ fn whole_index(
         None => read(model, &terms, earlier_days.as_ref())?,
         Some((cache, sources)) => {
             let key = IndexKey { sources, model: model.clone(), terms, items, earlier_days };
-            let kept = cache.index.get_or_try(key, |key| {
+            let kept = cache.get_or_try(key, |key| {
                 let mut model = key.model.clone();
                 let (index, conflicts) = read(&mut model, &key.terms, key.earlier_days.as_ref())?;
                 Ok::<_, DatasetError>(KeptIndex { model, index: index.into_shared(), conflicts })
@@ -276,4 +278,21 @@ fn share_index(cluster: &Spread, sources: &[Source], model: &Model) -> Result<()
         spread.find_patients(table)?;
     }
     cluster.share_identifiers()
+}
+
+/// All that the index of a trial depends on.
+#[derive(PartialEq)]
+struct IndexKey {
+    sources: Vec<SourceKey>,
+    model: Model,
+    terms: IndexTerms,
+    items: DerivedItems,
+    earlier_days: Option<EarlierDays>,
+}
+
+struct KeptIndex {
+    /// With what the rows have added to it.
+    model: Model,
+    index: Index,
+    conflicts: Vec<Warning>,
 }

@@ -7,9 +7,9 @@ use medveil_deid_core::code::address::Level;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::needs::Precision;
 use medveil_deid_core::plan::recoded::{Category, may_be_address};
+use medveil_intake::request::Request;
 
 use super::spans::Span;
-use crate::request::Request;
 
 /// What happens to an attribute between its rule and the recoding.
 #[derive(Clone, Copy)]

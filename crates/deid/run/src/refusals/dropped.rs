@@ -6,15 +6,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::action::{RowFilter, Site};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
 use medveil_persons::register::PatientKey;
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{Cells, Table};
 use medveil_table::LinkedTable;
 
 use super::export::RunExport;
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::source::Source;
 
 /// A table still lists patients if at most one in so many has several rows.
 const PATIENTS_PER_DUPLICATE: usize = 10;

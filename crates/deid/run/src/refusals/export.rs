@@ -7,20 +7,22 @@ use medveil_deid_core::identity::Identifier;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::refusers::patient_key;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Format, cda};
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
+use medveil_intake::terms::FileTerms;
+use medveil_intake::{cluster, table_cells};
 use medveil_persons::register::{Export, NumberRole, Numbers, Patient, PatientKey, Record, Wanted};
 use medveil_recoding::register::{Register, Roll};
 use medveil_schema::{Cells, Index, OwnColumns, Table};
+use medveil_study::succession::lost_register;
 use medveil_table::{FoundRow, LinkedTable, PatientRows};
 
 use super::files::path_numbers;
-use crate::error::DatasetError;
-use crate::formats::{Format, cda, text_names};
 use crate::identity::{notes, released_number};
-use crate::request::Request;
-use crate::source::Source;
-use crate::succession::lost_register;
-use crate::terms::FileTerms;
-use crate::{cluster, residual, schema};
+use crate::records::text_names;
+use crate::residual;
 
 /// The input of a run, and the patients whom its recipient already has.
 pub(super) struct RunExport<'a> {
@@ -161,7 +163,7 @@ impl<'a> RunExport<'a> {
         let index = study.extract().map_or(&none, |extract| extract.index());
         let linked = LinkedTable { table, index, canonical: &canonical };
         let job = &FileTerms::new(self.request, source, self.job).job(self.job);
-        schema::read(source, job, &mut |block: &dyn Cells| each(linked, block))
+        table_cells::read(source, job, &mut |block: &dyn Cells| each(linked, block))
     }
 
     fn search_table(

@@ -5,16 +5,17 @@
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_errors::{message, phrase};
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::Format;
+use medveil_intake::request::Request;
+use medveil_intake::source::{Source, Sources};
 use medveil_persons::loose;
 use medveil_report::Warning;
+use medveil_study::succession::stop;
 
-use crate::error::DatasetError;
-use crate::formats::{Format, text_names};
 use crate::identity::PatientClues;
-use crate::request::Request;
+use crate::records::text_names;
 use crate::residual;
-use crate::source::{Source, Sources};
-use crate::succession::stop;
 
 /// Removes their notes, documents, bundles and messages. The notes must have their patients by now.
 pub(crate) fn withhold_files(

@@ -20,15 +20,16 @@ use std::path::Path;
 use medveil_deid_core::input;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::refusers::Refusers;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
+use medveil_study::succession::stop;
+
+use self::export::RunExport;
 
 pub(crate) use self::dropped::dropped_patients;
-use self::export::RunExport;
 pub(crate) use self::files::withhold_files;
 pub(crate) use self::notices::{unlinked_rows, warnings};
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::source::Source;
-use crate::succession::stop;
 
 /// The lines of a file of withdrawn patients.
 pub fn read_withdrawals(path: &Path) -> Result<Vec<String>, DatasetError> {

@@ -1,13 +1,12 @@
 //! Tells the steward whom the lines of a list have found, by pseudonyms alone.
 
 use medveil_errors::{Message, message, phrase};
+use medveil_intake::name_list::list;
+use medveil_intake::request::Request;
 use medveil_persons::register::{Finding, Status};
 use medveil_report::Warning;
 use medveil_schema::Schema;
 use medveil_words::{Words, words};
-
-use crate::request::Request;
-use crate::source_dictionary::list;
 
 /// A note on each line that is new or in the run's list, and one on all withdrawals together.
 pub(crate) fn warnings(request: &Request<'_>) -> Vec<Warning> {

@@ -4,13 +4,13 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use medveil_errors::io_error;
+use medveil_intake::discovery::open_content;
+use medveil_intake::packing::Packing;
+use medveil_intake::source::{Source, names};
 use medveil_platform::paths;
 use medveil_scratch::Content;
 
 use super::pieces::is_separator;
-use crate::discovery::open_content;
-use crate::packing::Packing;
-use crate::source::{Source, names};
 
 /// Whole values of the file of this name.
 pub(super) struct Chunk {

@@ -24,16 +24,17 @@ use medveil_deid_core::pipeline;
 use medveil_deid_core::plan::{Match, Plan};
 use medveil_deid_core::receipt::Receipt;
 use medveil_errors::Message;
+use medveil_intake::cluster;
+use medveil_intake::error::DatasetError;
+use medveil_intake::source::Source;
 use medveil_report::Report;
 use medveil_schema::Identifiers;
 use medveil_words::Words;
 
 use self::chunks::{Chunk, Chunks};
 use self::openings::new_pieces;
+
 pub(super) use self::people::{collect, visit};
-use crate::cluster;
-use crate::error::DatasetError;
-use crate::source::Source;
 
 /// Refuses a release in `folder` that still has an identifier.
 pub(super) fn check(
@@ -67,7 +68,7 @@ pub(super) fn check(
         reasons
             .extend(receipt.or_else(|| sweep.text(&report.leaving().to_json_text())).map(in_plan));
     }
-    crate::record_store::check(identifiers)?;
+    medveil_drafting::record_store::check(identifiers)?;
     if reasons.is_empty() {
         return Ok(());
     }

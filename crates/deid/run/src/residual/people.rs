@@ -6,20 +6,19 @@ use std::io::{self, BufRead, BufReader, Read};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_fhir::named::{patients, relative};
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Format, cda};
+use medveil_intake::source::Source;
 use medveil_schema::{Identifiers, PatientRecords};
 use medveil_scratch::Content;
 use memchr::memmem;
-
-use crate::error::DatasetError;
-use crate::formats::{Format, cda};
-use crate::source::Source;
 
 pub(crate) fn collect(
     sources: &[Source],
     identifiers: &mut Identifiers,
     job: &Job<'_>,
 ) -> Result<(), DatasetError> {
-    crate::record_store::limit(identifiers, job)?;
+    medveil_drafting::record_store::limit(identifiers, job)?;
     let mut add = |patient: &str, values: &[(Kind, String)]| {
         if let Some(records) = &mut identifiers.records {
             records.add(patient, values.iter().map(|(kind, text)| (*kind, &**text)));

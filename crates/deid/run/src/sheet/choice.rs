@@ -1,13 +1,13 @@
 //! What a person can say about a column or a table, in plain words.
 
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_drafting::check::exposure::is_identifier;
+use medveil_drafting::source_dictionary::blank;
 use medveil_schema::clinical::VariableClass;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, DatePrecision, KnownAs, Role, Table, ValueType};
 use medveil_words::{Text, Words, words};
 use serde::{Serialize, Serializer};
-
-use crate::source_dictionary::blank;
 
 /// One question about a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -263,10 +263,6 @@ impl Serialize for Patient {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&self.name())
     }
-}
-
-pub(super) fn is_identifier(column: &Column) -> bool {
-    column.kind.map(Kind::class) == Some(Class::DirectIdentifier)
 }
 
 /// Gives an entry another meaning, without what followed from the old one. An identifier keeps its

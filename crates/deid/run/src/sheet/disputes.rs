@@ -6,15 +6,14 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
+use medveil_drafting::check::objections::describe;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::source::{Source, open};
+use medveil_intake::terms::FileTerms;
 use medveil_schema::{Cells, Column, Table};
 use medveil_table::{Protection, TableContext};
 use medveil_words::Words;
-
-use crate::check::objections::describe;
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::source::{Source, open};
-use crate::terms::FileTerms;
 
 /// Evidence against a confirmed column, with the first cell that shows it.
 pub(super) struct Dispute {
@@ -81,7 +80,7 @@ fn read_cells(
     job: &Job<'_>,
 ) -> Result<(), DatasetError> {
     let mut first = 1;
-    crate::schema::read(source, job, &mut |block: &dyn Cells| {
+    medveil_intake::table_cells::read(source, job, &mut |block: &dyn Cells| {
         let records = first..first + block.rows() as u64;
         for (at, dispute) in disputes.range_mut(..block.columns()) {
             if records.contains(&dispute.record) {

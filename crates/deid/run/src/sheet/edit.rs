@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_drafting::check::exposure::is_identifier;
+use medveil_drafting::source_dictionary::{is_blank, unanswered, updated};
 use medveil_errors::{Coded, message};
+use medveil_intake::dictionary_entries::STANDARD;
 use medveil_schema::{Column, Schema, Table, dates};
 
-use super::choice::is_identifier;
 use super::places::PlaceAnswer;
 use super::{Aspect, Choice, Detail, EntryId, Facet, Sheet, SheetError, Status};
-use crate::source_dictionary::{STANDARD, is_blank, unanswered, updated};
 
 /// Answers to one sheet. An answer that is refused changes nothing.
 #[derive(Clone)]

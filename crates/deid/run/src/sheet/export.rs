@@ -4,6 +4,7 @@
 //! it. Such a file travels by e-mail, so its examples are masked unless the steward asks otherwise.
 
 use medveil_errors::message;
+use medveil_intake::name_list::list;
 use medveil_words::{Language, Text, Words, words};
 use rust_xlsxwriter::{DataValidation, Format, Formula, Workbook, XlsxError, utility};
 
@@ -12,7 +13,6 @@ use super::preview::to_csv;
 use super::{
     Aspect, Choice, Detail, Entry, Facet, Line, Sheet, SheetError, Status, TableLine, TraitLine,
 };
-use crate::source_dictionary::list;
 
 /// How a spreadsheet shows the examples.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_errors::{Coded, Message};
+use medveil_intake::dictionary_entries::reads_file_name;
+use medveil_intake::layouts::names;
+use medveil_intake::name_list::list;
+use medveil_intake::source::Source;
 use medveil_schema::{Table, table_name};
 use medveil_words::{Text, Words, words};
 
 use super::EntryId;
-use crate::layouts::names;
-use crate::source::Source;
-use crate::source_dictionary::list;
-use crate::source_dictionary::variables::reads_file_name;
 
 /// The treatment of a hidden column.
 pub(super) const HIDDEN: Text =

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_drafting::check::exposure::is_identifier;
+use medveil_intake::dictionary_entries::STANDARD;
 use medveil_schema::{Column, Form, KnownAs, ValueType, header_family};
 use medveil_words::Text;
 use serde::Serialize;
 
-use super::choice::is_identifier;
 use super::{Entry, Line};
-use crate::source_dictionary::STANDARD;
 
 /// A sort of column that raises no doubt, and can be confirmed in bulk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

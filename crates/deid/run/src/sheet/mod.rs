@@ -25,13 +25,11 @@
 mod choice;
 mod detail;
 mod disputes;
-mod doubts;
 mod edit;
 mod export;
 mod files;
 mod import;
 mod lines;
-mod open;
 mod patient_rows;
 mod places;
 mod preview;
@@ -42,6 +40,7 @@ mod traits;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_drafting::check::Question;
 use medveil_errors::message;
 use medveil_schema::{Column, Form, Schema, StatedLayout, Table};
 use medveil_words::{Words, words};
@@ -53,12 +52,10 @@ pub use self::edit::Edit;
 pub use self::export::Values;
 pub use self::import::ReturnedSheet;
 pub use self::lines::Bulk;
-pub(crate) use self::open::OpenColumns;
 pub use self::patient_rows::SamplePatients;
 pub use self::preview::excerpt;
 pub use self::traits::{PersonalTrait, TraitLine};
-use crate::check::Question;
-pub use crate::table_cache::TableCache;
+pub use medveil_intake::table_cache::TableCache;
 
 /// Why an answer or a spreadsheet is refused. It names the column, and never a value.
 pub type SheetError = medveil_errors::Message;
@@ -314,10 +311,12 @@ impl Status {
             Status::New => words!("new, and withheld", "新增，暂不发布"),
             Status::Open => words!("not confirmed", "尚未确认"),
             Status::Ruled => words!("decided by the plan's rules", "已由方案规则决定"),
-            Status::Confirmed(by) => match by.strip_prefix(crate::source_dictionary::STANDARD) {
-                Some(standard) => words!("defined by {standard}", "由 {standard} 标准定义"),
-                None => words!("confirmed by {by}", "已由 {by} 确认"),
-            },
+            Status::Confirmed(by) => {
+                match by.strip_prefix(medveil_intake::dictionary_entries::STANDARD) {
+                    Some(standard) => words!("defined by {standard}", "由 {standard} 标准定义"),
+                    None => words!("confirmed by {by}", "已由 {by} 确认"),
+                }
+            }
         }
     }
 

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::job::Job;
+use medveil_drafting::source_dictionary::with_headers;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::table_cells;
+use medveil_intake::terms::FileTerms;
 use medveil_schema::{Cells, Column, Schema, Table};
 
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::source_dictionary::with_headers;
-use crate::terms::FileTerms;
-use crate::{pipeline, prepare, schema};
+use crate::{pipeline, prepare};
 
 /// So many patients are taken from each table, so that every table has one to show.
 const PATIENTS_PER_TABLE: usize = 3;
@@ -80,7 +81,7 @@ impl SamplePatients {
             };
             let mut table = SampledTable::new(source.input_name(), model);
             let job = FileTerms::new(request, source, job).job(job);
-            schema::read(source, &job, &mut |block| table.add(block, model, &owners))?;
+            table_cells::read(source, &job, &mut |block| table.add(block, model, &owners))?;
             table.note_keys(model, &mut keys);
             tables.push(table);
         }
@@ -111,7 +112,7 @@ impl SamplePatients {
             let mut model = entry.map(|it| with_headers(it, &table.headers)).unwrap_or_default();
             let columns = table.headers.iter().map(|header| match model.position(header) {
                 Some(at) => model.columns[at].clone(),
-                None => crate::source_dictionary::blank(header),
+                None => medveil_drafting::source_dictionary::blank(header),
             });
             let columns: Vec<Column> = columns.collect();
             (model.file, model.columns) = (table.file.clone(), columns);

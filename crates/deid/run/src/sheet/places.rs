@@ -3,13 +3,13 @@
 //! They change which entries a table has, so the next sheet shows their effect.
 
 use medveil_deid_core::kind::Kind;
+use medveil_drafting::check::exposure::is_identifier;
+use medveil_drafting::source_dictionary::{blank, is_blank};
 use medveil_errors::message;
 use medveil_schema::variables::{Notation, Place};
 use medveil_schema::{Column, Table, ValueType};
 
-use super::choice::is_identifier;
 use super::{Edit, SheetError};
-use crate::source_dictionary::{blank, is_blank};
 
 /// One answer for one table.
 #[derive(Clone)]

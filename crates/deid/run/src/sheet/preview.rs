@@ -12,7 +12,14 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, RecordOrder};
 use medveil_deid_core::study::Study;
+use medveil_drafting::check::TableSamples;
+use medveil_drafting::input_tables::InputTables;
+use medveil_drafting::source_dictionary::headers;
 use medveil_errors::Coded;
+use medveil_intake::error::DatasetError;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
+use medveil_intake::terms::file_keys;
 use medveil_schema::meaning::DerivedItems;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Cells, Schema, Table};
@@ -21,13 +28,6 @@ use medveil_table::{Codec, Dialect, Hints, Protection, TableContext, Terms};
 
 use super::Example;
 use super::disputes::{self, Dispute, TableDisputes};
-use crate::check::TableSamples;
-use crate::error::DatasetError;
-use crate::request::Request;
-use crate::schema::InputTables;
-use crate::source::Source;
-use crate::source_dictionary::headers;
-use crate::terms::file_keys;
 
 pub(super) struct ExamplePreview {
     /// The request's plan, without shuffling.
@@ -51,7 +51,7 @@ impl ExamplePreview {
         let mut indexer = tables.index(model, Some(request.plan))?;
         indexer.identifiers().pack();
         let mut index = indexer.finish();
-        crate::meaning::complete(model, &mut index, DerivedItems::Deferred);
+        medveil_drafting::meaning::complete(model, &mut index, DerivedItems::Deferred);
 
         let study = request.study.clone().sharing_shifts(request.plan.links());
         let file = request.plan.head.name.clone();

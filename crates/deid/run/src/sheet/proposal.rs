@@ -6,26 +6,28 @@ use medveil_deid_core::action::Change;
 use medveil_deid_core::confirmation::Unconfirmed;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::needs::Selection;
+use medveil_drafting::check::open::{OpenColumns, Standing};
+use medveil_drafting::check::{ColumnHandling, DoubtSubject, TableSamples};
+use medveil_drafting::source_dictionary::{DictionaryGap, FittedDictionary};
 use medveil_errors::Coded;
+use medveil_intake::error::DatasetError;
+use medveil_intake::name_list::list;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
+use medveil_intake::table_cache::TableCache;
 use medveil_schema::{Clue, Column, Role, Table, table_name};
+use medveil_study::needs::unmet::Offer;
+use medveil_study::study_record::StudyRecord;
 use medveil_words::{Text, Words, words};
 
 use super::files::{HIDDEN, TableFiles};
 use super::lines::{self, Bulk, ColumnTraits};
-use super::open::{OpenColumns, Standing};
 use super::preview::ExamplePreview;
 use super::relations::parents;
-use super::series;
-use super::{Aspect, Detail, Entry, EntryId, Example, JoinLine, Patient, Sheet, Status, TableLine};
-use crate::check::{ColumnHandling, DoubtSubject, TableSamples};
-use crate::error::DatasetError;
-use crate::needs::unmet::Offer;
+use super::{
+    Aspect, Detail, Entry, EntryId, Example, JoinLine, Patient, Sheet, Status, TableLine, series,
+};
 use crate::pipeline::{self, SchemaDecision};
-use crate::request::Request;
-use crate::source::Source;
-use crate::source_dictionary::{DictionaryGap, FittedDictionary, list};
-use crate::study_record::StudyRecord;
-use crate::table_cache::TableCache;
 
 impl Sheet {
     /// The sheet of the request's tables under its dictionary. It changes no file.
@@ -62,7 +64,7 @@ impl Sheet {
             listed: Selection::new(request.plan, &model),
             unconfirmed: Unconfirmed::new(request.plan, &model),
         };
-        let hidden_text = crate::layouts::hidden::unanswered_documents(sources);
+        let hidden_text = medveil_intake::layouts::hidden::unanswered_documents(sources);
         let mut notes = proposer.notes(hidden_text.clone());
         let (mut tables, mut entries) = (Vec::new(), Vec::new());
         for (at, table) in model.tables().iter().enumerate() {

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid_core::kind::Kind;
+use medveil_drafting::check::exposure::is_identifier;
 use medveil_errors::message;
 use medveil_schema::{Schema, SchemaError, Table, ValueType, header_key};
 
-use super::choice::{is_identifier, redefine};
+use super::choice::redefine;
 use super::{Edit, EntryId, Patient, SheetError};
 
 impl Edit<'_> {

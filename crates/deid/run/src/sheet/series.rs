@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use medveil_intake::dictionary_entries::reads_file_name;
 use medveil_schema::Table;
 
 use super::{Detail, Entry, TableLine};
-use crate::source_dictionary::variables::reads_file_name;
 
 impl TableLine {
     /// Groups the patients' files of which the sheet says the same. Any other table is alone.

@@ -8,15 +8,15 @@ use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_errors::{Coded, Message, message, phrase};
+use medveil_intake::cluster;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Format, folder_format, is_written_as};
+use medveil_intake::receipt_path::is_inside;
+use medveil_intake::source::{Source, names, parts, released};
 use medveil_platform::paths;
 use medveil_table::{Codec, IN_PARTS, Written, hash_parts};
 
 use super::Verification;
-use crate::cluster;
-use crate::error::DatasetError;
-use crate::formats::{Format, folder_format, is_written_as};
-use crate::receipt_path::is_inside;
-use crate::source::{Source, names, parts, released};
 
 /// Checks that every file of the receipt exists with the listed records, and that there are no
 /// other files.
@@ -45,7 +45,7 @@ pub(super) fn check_outputs(
     let known = |name: &str| {
         let folders = name.match_indices('/').map(|(end, _)| &name[..end]);
         folders.chain([name]).filter_map(|path| files.get(path)).any(|file| holds(file, name))
-            || matches!(name, "receipt.json" | "report.json" | crate::dictionary::BANDS)
+            || matches!(name, "receipt.json" | "report.json" | medveil_intake::own_files::BANDS)
     };
     let extra = there.iter().filter(|name| !known(name));
     let extra = extra

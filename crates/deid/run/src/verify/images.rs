@@ -16,12 +16,13 @@ use medveil_deid_core::study::Record;
 use medveil_dicom::exchange::Instance;
 use medveil_dicom::fields::{ImagePair, ImageReading, Outlines};
 use medveil_dicom::{FilesError, Image, record_number};
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::images::{MAX_IMAGE, list};
+use medveil_intake::image_layout::{below_patient, folder_name};
+use medveil_intake::terms::FileTerms;
 
 use super::release::FileCheck;
-use crate::error::DatasetError;
-use crate::formats::images::{MAX_IMAGE, list, selected};
-use crate::studies::layout::{below_patient, folder_name};
-use crate::terms::FileTerms;
+use crate::records::images::selected;
 
 /// The check of one folder.
 struct FolderCheck<'a> {

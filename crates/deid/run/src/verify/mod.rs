@@ -25,14 +25,15 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::receipt::{Contradiction, Receipt};
 use medveil_deid_core::study::MasterKey;
 use medveil_errors::{Coded, Message, message, phrase};
+use medveil_intake::error::DatasetError;
 use serde::{Serialize, Serializer};
 
 use self::files::check_outputs;
+use self::raw::AuthenticRelease;
+
 pub(crate) use self::files::described;
 pub(crate) use self::own_release::check_if_asked;
-use self::raw::AuthenticRelease;
 pub use self::release::check_release;
-use crate::error::DatasetError;
 
 /// One check with its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

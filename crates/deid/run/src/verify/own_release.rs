@@ -10,14 +10,14 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_errors::Coded;
+use medveil_intake::error::DatasetError;
+use medveil_intake::place::Place;
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
 
 use super::raw::{contradiction, false_count};
 use super::recount::miscounted;
 use super::release::{CheckedRelease, check_sources};
-use crate::error::DatasetError;
-use crate::place::Place;
-use crate::request::Request;
-use crate::source::Source;
 
 /// The variable of the environment that asks for the check: with `1` in every build, or with
 /// the name of one profile.

@@ -14,20 +14,22 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::Study;
 use medveil_errors::{Coded, Message, message, phrase};
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::Format;
+use medveil_intake::losses::search;
+use medveil_intake::request::{Request, Settled};
+use medveil_intake::source::{Source, Sources};
+use medveil_intake::temporary::PrivateFolder;
+use medveil_study::{registered, study_record};
 use medveil_table::Written;
 
 use super::files::{side_differences, side_of};
 use super::recount::miscounted;
 use super::release::{CheckedRelease, check_sources};
 use super::{RawData, Verification};
-use crate::error::DatasetError;
-use crate::formats::Format;
 use crate::identity::notes::unmoved;
-use crate::losses::search;
-use crate::request::{Request, Settled};
-use crate::source::{Source, Sources};
-use crate::temporary::PrivateFolder;
-use crate::{pipeline, prepare, registered, study_record};
+use crate::loss_search::take_probed;
+use crate::{pipeline, prepare};
 
 /// The most contradictions that are listed for one file.
 const MOST_SHOWN: usize = 10;
@@ -128,7 +130,7 @@ fn find_inputs(
         // The run has left out the files that cannot be read.
         if sources.files.len() > receipt.files.len() {
             search::take_listed(&mut sources, &[]);
-            search::take_probed(request, &mut sources, job)?;
+            take_probed(request, &mut sources, job)?;
         }
         let mut checks = Verification::default();
         let files = receipt.files.iter().filter(|file| !is_named_after_patient(file, plan));
@@ -206,7 +208,7 @@ fn input_differences(
     };
 
     // A receipt masks the checkpoints of its input, since they would link two releases.
-    let mask = crate::terms::checkpoint_mask(study, &receipt.output_leaf_key, &file.path);
+    let mask = medveil_intake::terms::checkpoint_mask(study, &receipt.output_leaf_key, &file.path);
     side.checkpoints =
         side.checkpoints.at_level(file.input.checkpoints.level, receipt.suite).masked(&mask);
     let is_placed = side.checkpoints.level == file.input.checkpoints.level;

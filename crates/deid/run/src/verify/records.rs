@@ -9,13 +9,14 @@ use medveil_checker::{Fault, RecordFile, RecordSequence};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::order::{Order, RankSort};
 use medveil_deid_core::pipeline::Width;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::{Extent, Format};
+use medveil_intake::request::Request;
+use medveil_intake::source::Source;
+use medveil_intake::terms::FileTerms;
 
 use super::release::FileCheck;
-use crate::error::DatasetError;
-use crate::formats::{Extent, Format, FormatReading};
-use crate::request::Request;
-use crate::source::Source;
-use crate::terms::FileTerms;
+use crate::records::reading::FormatReading;
 
 /// The plan, bound once for each format.
 #[derive(Default)]
@@ -36,7 +37,7 @@ impl Readings {
                 let own = Vec::from_iter(
                     sources.iter().filter(|source| source.format.facts().name == name),
                 );
-                let reading = format.reading(request, &own, job)?;
+                let reading = crate::records::begin_reading(format, request, &own, job)?;
                 place.insert(reading.expect("each format of records has a reader"))
             }
         };
@@ -48,8 +49,9 @@ pub(super) fn check(file: &FileCheck<'_>, reading: &dyn FormatReading) -> Result
     let FileCheck { request, source, .. } = *file;
     let own = FileTerms::new(request, source, file.job);
     let (facts, job) = (source.format.facts(), &own.job(file.job));
-    let in_source =
-        |error: crate::formats::FormatError| error.in_file(source.path.display().to_string());
+    let in_source = |error: medveil_intake::formats::FormatError| {
+        error.in_file(source.path.display().to_string())
+    };
     let Some(released) = file.released() else { return Ok(()) };
 
     // A fault of the source ends the check. One of the release is a finding.

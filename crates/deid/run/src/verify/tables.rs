@@ -7,14 +7,14 @@ use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::order::RankSort;
+use medveil_intake::error::DatasetError;
+use medveil_intake::formats::Format;
+use medveil_intake::packing::Packing;
+use medveil_intake::source::{Source, open};
+use medveil_intake::terms::FileTerms;
 use medveil_table::{SourceBlock, TableContext, TreatedTable};
 
 use super::release::FileCheck;
-use crate::error::DatasetError;
-use crate::formats::Format;
-use crate::packing::Packing;
-use crate::source::{Source, open};
-use crate::terms::FileTerms;
 
 pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
     let FileCheck { request, source, .. } = *file;

@@ -8,11 +8,11 @@ use medveil_deid_core::flat::{Rows, Table};
 use medveil_deid_core::relabel::{Fact, Label};
 use medveil_recoding::{Labelling, LocalRecoding, Timelines, Waiting};
 use medveil_report::Warning;
+use medveil_study::flattened::{LabelledRows, OMITTED, title};
 use medveil_words::{Text, words};
 
 use super::name;
 use super::observed::{Aliases, VisitKey, Visits, fingerprint, real_date};
-use crate::flattened::{LabelledRows, OMITTED, title};
 
 #[derive(Default)]
 pub(crate) struct Labels {

@@ -11,13 +11,13 @@ use medveil_deid_core::cell::identity;
 use medveil_deid_core::code::calendar::{Date, Parsed, Precision};
 use medveil_deid_core::flat::{Row, Table};
 use medveil_deid_core::relabel::Fact;
+use medveil_intake::error::DatasetError;
 use medveil_recoding::Observations;
 use medveil_schema::dates::is_placeholder;
+use medveil_study::flattened::{FlatRecords, FormatRows};
 use medveil_table::visit_id;
 
 use super::name;
-use crate::error::DatasetError;
-use crate::flattened::{FlatRecords, FormatRows};
 
 /// The fingerprints of a patient and a visit; the latter is 0 for a record without one.
 pub(super) type VisitKey = [u64; 2];

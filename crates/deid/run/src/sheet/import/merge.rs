@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_errors::{Message, message};
+use medveil_intake::dictionary_entries::STANDARD;
 use medveil_words::{Text, Words};
 
 use super::answers::canonical;
@@ -11,7 +12,6 @@ use super::rows::ImportedRow;
 use super::stamp::RowStamp;
 use crate::sheet::export::{RowSubject, SheetField};
 use crate::sheet::{Aspect, SheetError};
-use crate::source_dictionary::STANDARD;
 
 pub(super) const MEANING: SheetField = SheetField::Choice(Aspect::Meaning);
 const LEAVES: SheetField = SheetField::Choice(Aspect::Leaves);

@@ -20,18 +20,19 @@ mod strikes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_drafting::check::exposure::SUSPICIONS;
 use medveil_errors::message;
+use medveil_intake::dictionary_entries::STANDARD;
 use medveil_schema::{Schema, header_key, match_headers};
 use medveil_words::{Language, Words, counted, words};
 
 use self::merge::{PresentRow, RowOutcome, RowVersions};
 use self::rows::{ImportedRow, read_rows};
 use self::stamp::RowStamp;
-pub(super) use self::stamp::stamp;
-use super::doubts::SUSPICIONS;
 use super::export::{FIELDS, RowSubject, SheetField};
 use super::{Bulk, Edit, Sheet, SheetError, Status, Values};
-use crate::source_dictionary::STANDARD;
+
+pub(super) use self::stamp::stamp;
 
 /// What a returned spreadsheet has done.
 pub struct ReturnedSheet {

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::input::List;
 use medveil_errors::{Coded, message};
+use medveil_intake::inputs::comments;
 use medveil_schema::header_key;
 use medveil_scratch::Spooled;
 
 use super::{remarks, strikes};
-use crate::intake::comments;
 use crate::sheet::export::{FIELDS, FORMULA, SheetField};
 use crate::sheet::{Aspect, SheetError};
 
