@@ -1,8 +1,8 @@
 //! Drafts what an older or absent source dictionary does not say about a mapping's tables.
 
+use medveil_classifier::drafting::{self, Consumer};
 use medveil_schema::Table;
 use medveil_schema::clinical::{ClinicalRoles, VariableClasses};
-use medveil_schema::drafting::{self, Consumer};
 
 /// The roles of each column.
 pub(crate) fn roles(table: &Table) -> Vec<ClinicalRoles> {

@@ -3,8 +3,8 @@
 //! `SQLForeignKeys` would serve every database, but `odbc-api` cannot pass it null arguments, and
 //! the drivers of PostgreSQL and MariaDB find nothing for empty ones.
 
+use medveil_classifier::Constraints;
 use medveil_errors::Message;
-use medveil_schema::Constraints;
 use odbc_api::{Cursor as _, CursorRow, Error as OdbcError, IntoParameter as _};
 
 use crate::column::Encoding;

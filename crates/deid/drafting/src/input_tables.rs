@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::sync::{Mutex, PoisonError};
 
+use medveil_classifier::{ClassifiedTable, FirstProfile, Inference, Profile};
 use medveil_deid_core::action::Change;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::Job;
@@ -18,9 +19,7 @@ use medveil_intake::request::Request;
 use medveil_intake::source::Source;
 use medveil_intake::table_cells::{read, read_whole, tolerate};
 use medveil_intake::terms::FileTerms;
-use medveil_schema::{
-    ClassifiedTable, Column, FirstProfile, Indexer, Inference, Profile, Schema, SchemaError, Table,
-};
+use medveil_schema::{Column, Indexer, Schema, SchemaError, Table};
 
 /// The tables of an input, sorted by name, each with the way to read it.
 pub struct InputTables<'a> {

@@ -3,12 +3,12 @@
 //! The first records settle most columns. Where they show too few values or no kind, a sample of
 //! the whole column decides: a field that was introduced later is empty in the oldest records.
 
+use medveil_classifier::Profile;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::pipeline;
-use medveil_schema::Profile;
 use medveil_table::ColumnSamples;
 
 use crate::error::{DatasetError, is_malformed};

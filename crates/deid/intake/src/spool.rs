@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use medveil_schema::Constraints;
+use medveil_classifier::Constraints;
 use medveil_scratch::{Content, Spool, Spooled};
 use medveil_table::Spread;
 

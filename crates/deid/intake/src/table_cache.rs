@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use medveil_classifier::locator::Purpose;
 use medveil_deid_core::job::Job;
-use medveil_schema::locator::Purpose;
 use medveil_scratch::SpillStore;
 use medveil_table::StoredTable;
 

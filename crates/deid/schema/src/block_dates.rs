@@ -4,9 +4,9 @@ use std::borrow::Cow;
 
 use medveil_identifiers::code::calendar::Date;
 
+use crate::cells::Cells;
 use crate::dates;
 use crate::model::Column;
-use crate::profile::Cells;
 
 pub(crate) struct BlockDates<'a> {
     /// The text and the day of each code.

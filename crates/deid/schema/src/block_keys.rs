@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::cell::OnceCell;
 
+use crate::cells::{Cells, rows_by_code};
 use crate::model::Table;
-use crate::profile::{Cells, rows_by_code};
 use crate::sample::hash;
 
 /// It reads a column when that is first asked for.

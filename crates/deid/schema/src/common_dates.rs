@@ -127,7 +127,7 @@ pub fn has_common_days(
 }
 
 /// Whether a column has the days of events.
-pub(crate) fn has_days(column: &Column) -> bool {
+pub fn has_days(column: &Column) -> bool {
     column.kind == Some(Kind::EventDate)
         && !column.export_stamp
         && matches!(

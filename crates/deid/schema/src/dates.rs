@@ -28,13 +28,13 @@ pub fn day(text: &str) -> Option<Date> {
 }
 
 /// Whether a cell is a day in somebody's life, or a placeholder for one.
-pub(crate) fn is_day(text: &str) -> bool {
+pub fn is_day(text: &str) -> bool {
     let last = if integer(text).is_some() { 2060 } else { 2250 };
     day(text).is_some_and(|day| (1880..last).contains(&day.year()) || is_placeholder(day))
 }
 
 /// Whether a cell is a month of a year: `2024-01`.
-pub(crate) fn is_month(text: &str) -> bool {
+pub fn is_month(text: &str) -> bool {
     text.len() >= 7
         && number(text).is_none()
         && Date::parse(text).is_some_and(|month| {
@@ -69,7 +69,7 @@ pub fn year_of_period(text: &str) -> Option<i32> {
 }
 
 /// The year of `DDMMYYYY` or `MMDDYYYY`, also if a spreadsheet has dropped the leading zero.
-pub(crate) fn year_after_day(text: &str) -> Option<i32> {
+pub fn year_after_day(text: &str) -> Option<i32> {
     let digits: u32 = integer(text).filter(|digits| matches!(digits.len(), 7 | 8))?.parse().ok()?;
     let (first, second) = ((digits / 1_000_000) as u8, (digits / 10_000 % 100) as u8);
     let year = Some((digits % 10_000) as i32).filter(|year| (1900..2050).contains(year))?;
@@ -77,7 +77,7 @@ pub(crate) fn year_after_day(text: &str) -> Option<i32> {
 }
 
 /// Whether a word names a month: `April`, `apr`.
-pub(crate) fn is_month_name(word: &str) -> bool {
+pub fn is_month_name(word: &str) -> bool {
     (3..=9).contains(&word.len())
         && word.bytes().all(|byte| byte.is_ascii_alphabetic())
         && day(&format!("15 {word} 2020")).is_some()
@@ -89,7 +89,7 @@ pub fn is_month_edge(day: Date) -> bool {
 }
 
 /// Whether a cell is a time of day: `08:30`.
-pub(crate) fn is_time(text: &str) -> bool {
+pub fn is_time(text: &str) -> bool {
     let clock = text.trim_end_matches(['A', 'P', 'M', 'a', 'p', 'm', ' ']);
     let parts: Vec<&str> = clock.split(':').collect();
     let is_below = |part: &str, limit| part.parse::<u8>().is_ok_and(|part| part < limit);
@@ -177,7 +177,7 @@ pub fn decimal_year(day: Date) -> String {
 }
 
 /// The mean length of a year, by which R's package Epi and most analysts convert dates.
-pub(crate) const DAYS_PER_YEAR: f64 = 365.25;
+pub const DAYS_PER_YEAR: f64 = 365.25;
 
 /// The length of a day in the unit of a Unix time: seconds or milliseconds.
 pub fn ticks_per_day(time: i64) -> i64 {

@@ -10,23 +10,23 @@ use serde::Deserialize;
 
 /// The lower-case words of a column name, without its numbers.
 #[derive(Clone)]
-pub(crate) struct Header {
-    pub(crate) words: Vec<String>,
-    pub(crate) joined: String,
+pub struct Header {
+    pub words: Vec<String>,
+    pub joined: String,
     /// `joined` without the words that only seem to contain a listed one.
     searchable: String,
-    pub(crate) roles: &'static Roles,
+    pub roles: &'static Roles,
 }
 
 /// The words that give a header its role. `words/headers.toml` explains each list.
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Roles {
-    pub(crate) key: String,
+pub struct Roles {
+    pub key: String,
     key_lookalikes: String,
-    pub(crate) number: String,
-    pub(crate) patient: String,
-    pub(crate) entity: String,
+    pub number: String,
+    pub patient: String,
+    pub entity: String,
     provider: String,
     code_system: String,
     category: String,
@@ -38,7 +38,7 @@ pub(crate) struct Roles {
 }
 
 impl Header {
-    pub(crate) fn new(name: &str, roles: &'static Roles) -> Header {
+    pub fn new(name: &str, roles: &'static Roles) -> Header {
         let (mut spaced, mut previous) = (String::new(), ' ');
         for c in cell::header(name).chars() {
             if c.is_uppercase() && previous.is_lowercase() || c.is_ascii() != previous.is_ascii() {
@@ -55,13 +55,13 @@ impl Header {
     }
 
     /// A name without roles or false friends, for a caller that brings its own words.
-    pub(crate) fn plain(name: &str) -> Header {
+    pub fn plain(name: &str) -> Header {
         static NO_ROLES: LazyLock<Roles> = LazyLock::new(Roles::default);
         Header::new(name, &NO_ROLES)
     }
 
     /// Whether it has one of these words. Long and Chinese words also count inside others.
-    pub(crate) fn has(&self, list: &str) -> bool {
+    pub fn has(&self, list: &str) -> bool {
         list.split_whitespace().any(|word| {
             word.len() >= 5 && self.searchable.contains(word)
                 || self.words.iter().any(|w| w == word)
@@ -69,7 +69,7 @@ impl Header {
     }
 
     /// Like [`Header::has`], but only whole words count: `discharge` is no `charge`.
-    pub(crate) fn has_whole(&self, list: &str) -> bool {
+    pub fn has_whole(&self, list: &str) -> bool {
         list.split_whitespace().any(|listed| match listed.is_ascii() {
             true => self.words.iter().any(|word| word == listed),
             false => self.joined.contains(listed),
@@ -77,7 +77,7 @@ impl Header {
     }
 
     /// Whether it ends in one of these words.
-    pub(crate) fn ends(&self, list: &str) -> bool {
+    pub fn ends(&self, list: &str) -> bool {
         list.split_whitespace().any(|word| {
             (word.len() >= 4 || !word.is_ascii()) && self.joined.ends_with(word)
                 || self.words.last().is_some_and(|last| last == word)
@@ -85,13 +85,13 @@ impl Header {
     }
 
     /// The name without its word for "id": `visit` for `visit_no`.
-    pub(crate) fn stem(&self) -> &str {
+    pub fn stem(&self) -> &str {
         let keys = self.roles.key.split_whitespace().chain(self.roles.number.split_whitespace());
         let mut ends = keys.chain(["code", "编码"]);
         ends.find_map(|end| self.joined.strip_suffix(end)).unwrap_or(&self.joined)
     }
 
-    pub(crate) fn is_key(&self) -> bool {
+    pub fn is_key(&self) -> bool {
         let is_glued = |word: &String| {
             let mut lookalikes = self.roles.key_lookalikes.split_whitespace();
             word.len() >= 4
@@ -106,73 +106,73 @@ impl Header {
     }
 
     /// Whether it says "number", which may be a key or a count.
-    pub(crate) fn is_number(&self) -> bool {
+    pub fn is_number(&self) -> bool {
         self.ends(&self.roles.number)
     }
 
-    pub(crate) fn names_patient(&self) -> bool {
+    pub fn names_patient(&self) -> bool {
         let stem = self.stem();
         stem.len() < self.joined.len()
             && (matches!(stem, "p" | "pt" | "pat" | "bene") || self.stem_ends(&self.roles.patient))
     }
 
     /// Whether it names staff or a place, which many patients share.
-    pub(crate) fn names_provider(&self) -> bool {
+    pub fn names_provider(&self) -> bool {
         self.has(&self.roles.provider) || self.stem_ends(&self.roles.provider)
     }
 
     /// Whether it could be the key of any table.
-    pub(crate) fn is_generic(&self) -> bool {
+    pub fn is_generic(&self) -> bool {
         self.stem().is_empty() || self.numbers_rows()
     }
 
-    pub(crate) fn numbers_rows(&self) -> bool {
+    pub fn numbers_rows(&self) -> bool {
         self.joined.is_empty()
             || matches!(self.stem(), "row" | "line" | "index" | "rownames" | "unnamed" | "序")
     }
 
-    pub(crate) fn is_code(&self) -> bool {
+    pub fn is_code(&self) -> bool {
         let names_code = self.ends("code codes cd 编码 代码")
             && !self.stem_ends(&self.roles.entity)
             || self.ends("codeid typeid unitid statusid") && !self.has("barcode");
         (names_code || self.names_code_system()) && !self.names_patient() && !self.names_provider()
     }
 
-    pub(crate) fn names_code_system(&self) -> bool {
+    pub fn names_code_system(&self) -> bool {
         self.has(&self.roles.code_system)
     }
 
     /// Whether a key with this name may be a local code: `admission_type_id`.
-    pub(crate) fn names_category(&self) -> bool {
+    pub fn names_category(&self) -> bool {
         self.stem_ends(&self.roles.category)
     }
 
-    pub(crate) fn is_description(&self) -> bool {
+    pub fn is_description(&self) -> bool {
         self.ends(&self.roles.description)
             || self.ends("text") && (self.names_code_system() || self.has("code option choice"))
     }
 
     /// Whether it names a diagnosis without separators, as `admissiondx` and `diagnosisstring` do.
-    pub(crate) fn names_diagnosis(&self) -> bool {
+    pub fn names_diagnosis(&self) -> bool {
         let mut ends = "string name path text description desc".split(' ');
         let stem = ends.find_map(|end| self.joined.strip_suffix(end)).unwrap_or(&self.joined);
         self.words.len() == 1 && (stem.ends_with("dx") || stem.ends_with("diagnosis"))
     }
 
-    pub(crate) fn is_note(&self) -> bool {
+    pub fn is_note(&self) -> bool {
         self.ends("txt cmt cmnt msg message")
     }
 
-    pub(crate) fn is_result(&self) -> bool {
+    pub fn is_result(&self) -> bool {
         self.has(&self.roles.result) && !self.ends("unit units uom") || self.joined == "值"
     }
 
     /// Whether it clearly names a date. `time` and `day` may be durations.
-    pub(crate) fn is_date(&self) -> bool {
+    pub fn is_date(&self) -> bool {
         self.has(&self.roles.date) || self.ends("date")
     }
 
-    pub(crate) fn is_birth(&self) -> bool {
+    pub fn is_birth(&self) -> bool {
         self.has(&self.roles.birth)
     }
 
@@ -188,14 +188,14 @@ pub fn has_word(name: &str, words: &str) -> bool {
 }
 
 /// A name in lower case, with only letters and digits.
-pub(crate) fn compact(name: &str) -> String {
+pub fn compact(name: &str) -> String {
     let name = cell::header(name);
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
 /// The name that numbered siblings share: `diag` for `DIAG_01` and `DIAG_02`. Columns that are only
 /// numbered, such as `q1` and `var2`, have nothing in common.
-pub(crate) fn family(name: &str) -> Option<String> {
+pub fn family(name: &str) -> Option<String> {
     let name = compact(name);
     let stem = name.replace(char::is_numeric, "");
     let is_named = !is_anonymous(&stem);
@@ -203,7 +203,7 @@ pub(crate) fn family(name: &str) -> Option<String> {
 }
 
 /// Whether a name without its numbers says only that this is a column.
-pub(crate) fn is_anonymous(stem: &str) -> bool {
+pub fn is_anonymous(stem: &str) -> bool {
     const WORDS: &str = "var variable col column field item question unnamed feature attr \
                          attribute 字段 变量 问题 列";
     stem.len() < 2 || WORDS.split(' ').any(|word| word == stem)

@@ -3,9 +3,9 @@
 use medveil_identifiers::cell;
 use medveil_identifiers::kind::{Class, Kind};
 
+use crate::cells::Cells;
 use crate::clinical::ClinicalRole::{Dose, Unit, Value};
 use crate::model::{Column, Table};
-use crate::profile::Cells;
 use crate::variables::{Notation, Place, Shape};
 
 impl Table {

@@ -11,6 +11,7 @@ use medveil_identifiers::kind::{Class, Kind};
 use crate::block_dates::BlockDates;
 use crate::block_keys::BlockKeys;
 use crate::block_patients::BlockPatients;
+use crate::cells::Cells;
 use crate::common_dates::{DayCounts, has_days, may_have_rounds};
 use crate::identifiers::{Identifiers, SecretColumn};
 use crate::joins::{Join, Joins};
@@ -19,7 +20,6 @@ use crate::link_counts::{BrokenLink, LinkCounts};
 use crate::meaning::{GroupLinks, ShiftOwners, Survey};
 use crate::model::{Column, Schema, Table};
 use crate::period::Period;
-use crate::profile::Cells;
 use crate::sample::{Map, hash};
 
 /// Facts from all rows of an extract. It holds patient data.

@@ -10,8 +10,8 @@ use medveil_identifiers::kind::Kind;
 
 use crate::block_dates::BlockDates;
 use crate::block_patients::BlockPatients;
+use crate::cells::Cells;
 use crate::model::{Column, Table, ValueType};
-use crate::profile::Cells;
 use crate::sample::Map;
 use crate::{dates, screen, text};
 
@@ -132,7 +132,7 @@ impl Lifespans {
 }
 
 /// Whether dates of this type have a known year.
-pub(crate) fn has_year(value_type: ValueType) -> bool {
+pub fn has_year(value_type: ValueType) -> bool {
     use ValueType::{Date, DecimalYear, Month, Period, ShortDate, UnixTime, Year};
     matches!(value_type, Date | ShortDate | Month | Year | UnixTime | Period | DecimalYear)
 }

@@ -3,9 +3,9 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::block_patients::BlockPatients;
+use crate::cells::rows_by_code;
 use crate::model::Column;
-use crate::profile::{VALUES, rows_by_code};
-use crate::sample::{Sample, hash};
+use crate::sample::{Sample, VALUES, hash};
 
 /// The rows of one table with a `through` column.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]

@@ -23,8 +23,8 @@ use crate::variables::{Notation, Place};
 #[derive(Clone, Debug, Default, Eq)]
 pub struct Schema {
     /// Sorted by file.
-    pub(crate) tables: Vec<Table>,
-    pub(crate) assessments: Vec<Assessment>,
+    pub tables: Vec<Table>,
+    pub assessments: Vec<Assessment>,
     /// Sorted by file.
     pub(crate) losses: Vec<AcceptedLoss>,
 }
@@ -453,7 +453,7 @@ impl Schema {
     }
 
     /// Checks the references within a complete schema.
-    pub(crate) fn check(&self) -> Result<(), SchemaError> {
+    pub fn check(&self) -> Result<(), SchemaError> {
         let mut keys = BTreeMap::new();
         for table in &self.tables {
             let others = table.columns.iter().flat_map(|c| [&c.of, &c.at, &c.since]).flatten();

@@ -15,10 +15,10 @@ use medveil_identifiers::kind::Kind;
 use medveil_notes::Days;
 
 use crate::block_patients::BlockPatients;
+use crate::cells::Cells;
 use crate::dates;
 use crate::model::{Column, Table};
 use crate::note_days::NoteDays;
-use crate::profile::Cells;
 use crate::record_pages::{Location, PageStore, Pages};
 use crate::sample::{hash, shard};
 

@@ -1,12 +1,4 @@
-//! Tables whose file names a run has replaced, as `visits_001` by `visits-kqcbtmfhdsnvgprj`.
-//!
-//! Keys are found by the names of tables, and the pseudonym would make each part a table of its
-//! own. The original name is of no use: it may identify, and the names of keys are released.
-
-use std::collections::{BTreeMap, BTreeSet};
-
-use crate::draft::Draft;
-use crate::keys::row_noun;
+//! File names that a run has replaced, as `visits_001` by `visits-kqcbtmfhdsnvgprj`.
 
 /// The letters of the pseudonym in a file name.
 pub const PSEUDONYM_LETTERS: &[u8; 16] = b"bcdfghjkmnpqrstv";
@@ -14,23 +6,6 @@ pub const PSEUDONYM_LETTERS: &[u8; 16] = b"bcdfghjkmnpqrstv";
 /// The generic words of a replaced name, which monthly files share. Any other name stays whole.
 pub fn without_pseudonym(name: &str) -> &str {
     before_pseudonym(name).filter(|words| *words != "file").unwrap_or(name)
-}
-
-/// Names each renamed table by its generic words, unless a table with other columns has them too.
-pub(crate) fn restore_names(tables: &mut [Draft]) {
-    let mut layouts: BTreeMap<String, BTreeSet<BTreeSet<String>>> = BTreeMap::new();
-    for draft in &*tables {
-        let headers = draft.fields.iter().map(|field| field.verdict.column.name.clone());
-        let noun = row_noun(without_pseudonym(&draft.name));
-        layouts.entry(noun).or_default().insert(headers.collect());
-    }
-    for draft in tables {
-        let words = without_pseudonym(&draft.name).to_owned();
-        if layouts[&row_noun(&words)].len() == 1 {
-            draft.name = words;
-        }
-        draft.is_nameless = before_pseudonym(&draft.name).is_some();
-    }
 }
 
 /// The generic words of a name that ends in a pseudonym; `None` for any other name.

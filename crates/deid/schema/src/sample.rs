@@ -10,33 +10,33 @@ use std::collections::hash_map::Entry;
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::fast::FixedState;
 
-pub(crate) type Map<K, V> = HashMap<K, V, FixedState>;
+pub type Map<K, V> = HashMap<K, V, FixedState>;
 
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Sample<T> {
-    pub(crate) entries: Map<u64, T>,
+pub struct Sample<T> {
+    pub entries: Map<u64, T>,
     level: u32,
     capacity: usize,
 }
 
 impl<T> Sample<T> {
-    pub(crate) fn new(capacity: usize) -> Self {
+    pub fn new(capacity: usize) -> Self {
         Sample { entries: Map::default(), level: 0, capacity }
     }
 
     /// Whether a value with this hash would be in the sample.
     #[inline]
-    pub(crate) fn admits(&self, hash: u64) -> bool {
+    pub fn admits(&self, hash: u64) -> bool {
         hash.leading_zeros() >= self.level
     }
 
     /// Whether the column may have the value with this hash.
-    pub(crate) fn may_have(&self, hash: u64) -> bool {
+    pub fn may_have(&self, hash: u64) -> bool {
         !self.admits(hash) || self.entries.contains_key(&hash)
     }
 
     #[inline]
-    pub(crate) fn add(&mut self, hash: u64, new: impl FnOnce() -> T, update: impl FnOnce(&mut T)) {
+    pub fn add(&mut self, hash: u64, new: impl FnOnce() -> T, update: impl FnOnce(&mut T)) {
         if self.admits(hash) {
             update(self.entries.entry(hash).or_insert_with(new));
             while self.entries.len() > self.capacity {
@@ -46,7 +46,7 @@ impl<T> Sample<T> {
     }
 
     /// Adds the sample of later rows. `combine` joins the entries of a value that both have.
-    pub(crate) fn absorb(&mut self, later: Sample<T>, combine: impl Fn(&mut T, T)) {
+    pub fn absorb(&mut self, later: Sample<T>, combine: impl Fn(&mut T, T)) {
         for (hash, entry) in later.entries {
             match self.entries.entry(hash) {
                 Entry::Occupied(own) => combine(own.into_mut(), entry),
@@ -60,7 +60,7 @@ impl<T> Sample<T> {
     }
 
     /// The sample that a smaller capacity would have given.
-    pub(crate) fn thinned(&self, capacity: usize) -> Sample<T>
+    pub fn thinned(&self, capacity: usize) -> Sample<T>
     where
         T: Clone,
     {
@@ -72,16 +72,16 @@ impl<T> Sample<T> {
     }
 
     /// The number of values that each entry stands for.
-    pub(crate) fn scale(&self) -> u64 {
+    pub fn scale(&self) -> u64 {
         1 << self.level.min(40)
     }
 
-    pub(crate) fn distinct(&self) -> u64 {
+    pub fn distinct(&self) -> u64 {
         self.entries.len() as u64 * self.scale()
     }
 
     /// The number of its values that `other` has, and the number that could be compared.
-    pub(crate) fn found_in<U>(&self, other: &Sample<U>) -> (usize, usize) {
+    pub fn found_in<U>(&self, other: &Sample<U>) -> (usize, usize) {
         let comparable = || self.entries.keys().filter(|hash| other.admits(**hash));
         (comparable().filter(|hash| other.entries.contains_key(hash)).count(), comparable().count())
     }
@@ -101,7 +101,7 @@ impl<T> Sample<T> {
 }
 
 impl Sample<()> {
-    pub(crate) fn merge<U>(&mut self, other: &Sample<U>) {
+    pub fn merge<U>(&mut self, other: &Sample<U>) {
         if other.level > self.level {
             self.raise(other.level);
         }
@@ -111,7 +111,7 @@ impl Sample<()> {
 
 /// A hash that is the same on every machine and in every version, since samples decide releases.
 #[inline]
-pub(crate) fn hash(text: &str) -> u64 {
+pub fn hash(text: &str) -> u64 {
     let (words, rest) = text.as_bytes().as_chunks::<8>();
     let state = words.iter().fold(SEED, |state, word| mix(state, u64::from_le_bytes(*word)));
     mix(mix(state, big_endian(rest)), text.len() as u64)
@@ -131,14 +131,14 @@ fn big_endian(bytes: &[u8]) -> u64 {
 }
 
 #[inline]
-pub(crate) fn mix(state: u64, word: u64) -> u64 {
+pub fn mix(state: u64, word: u64) -> u64 {
     let product = u128::from(state ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     product as u64 ^ (product >> 64) as u64
 }
 
 /// Whether equal values of one column come with equal values of another, in this percentage of
 /// the rows that have both.
-pub(crate) fn determines(from: &[Option<u64>], to: &[Option<u64>], percent: usize) -> bool {
+pub fn determines(from: &[Option<u64>], to: &[Option<u64>], percent: usize) -> bool {
     let (mut first, mut rows, mut agree) = (Map::default(), 0, 0);
     for (from, to) in from.iter().zip(to).filter_map(|(from, to)| from.zip(*to)) {
         rows += 1;
@@ -153,6 +153,8 @@ pub(crate) fn shard(hash: u64, shards: usize) -> usize {
 }
 
 pub(crate) const SEED: u64 = 0x243f_6a88_85a3_08d3;
+
+pub const VALUES: usize = 1024;
 
 #[cfg(test)]
 mod tests {

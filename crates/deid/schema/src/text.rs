@@ -9,31 +9,31 @@ use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::{Strength, dictionary, name};
 use medveil_notes::{COMMON_WORDS, Cleaner, Scope};
 
-pub(crate) fn is_digits(text: &str) -> bool {
+pub fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-pub(crate) fn count_digits(text: &str) -> usize {
+pub fn count_digits(text: &str) -> usize {
     text.bytes().filter(u8::is_ascii_digit).count()
 }
 
 /// The length of the longest run of digits.
-pub(crate) fn longest_number(text: &str) -> usize {
+pub fn longest_number(text: &str) -> usize {
     text.split(|c: char| !c.is_ascii_digit()).map(str::len).max().unwrap_or(0)
 }
 
 /// The digits of a whole number, also if it is written `12.0`.
-pub(crate) fn integer(text: &str) -> Option<&str> {
+pub fn integer(text: &str) -> Option<&str> {
     Some(text.strip_suffix(".0").unwrap_or(text)).filter(|digits| is_digits(digits))
 }
 
-pub(crate) fn number(text: &str) -> Option<f64> {
+pub fn number(text: &str) -> Option<f64> {
     let with_comma = || text.contains(',').then(|| text.replacen(',', ".", 1).parse().ok())?;
     text.parse::<f64>().ok().or_else(with_comma).filter(|number| number.is_finite())
 }
 
 /// Whether a text is a short number with signs or a unit: `<0.1`, `120/80`, `[70-80)`, `5 mg`.
-pub(crate) fn is_measurement(text: &str) -> bool {
+pub fn is_measurement(text: &str) -> bool {
     let rest = text.trim_start_matches(|c: char| !c.is_alphanumeric());
     let unit = rest.trim_start_matches(|c: char| !c.is_alphabetic());
     let figures = &rest[..rest.len() - unit.len()];
@@ -50,7 +50,7 @@ pub(crate) fn is_measurement(text: &str) -> bool {
 }
 
 /// Whether a text has the form of a serial number, and enough digits to tell people apart.
-pub(crate) fn is_token(text: &str) -> bool {
+pub fn is_token(text: &str) -> bool {
     match integer(text) {
         Some(digits) => digits.len() >= 5,
         None => {
@@ -65,19 +65,19 @@ pub(crate) fn is_token(text: &str) -> bool {
     }
 }
 
-pub(crate) fn is_flag(text: &str) -> bool {
+pub fn is_flag(text: &str) -> bool {
     let mut flags = "y n yes no t f true false checked unchecked 是 否 有".split(' ');
     text.len() == 1 || flags.any(|flag| flag.eq_ignore_ascii_case(text))
 }
 
 /// Whether a text has sentences, and not just a term.
-pub(crate) fn is_prose(text: &str) -> bool {
+pub fn is_prose(text: &str) -> bool {
     let han = text.chars().filter(|c| name::is_han(*c)).count();
     han >= 25 || han >= 10 && text.contains(['。', ',']) || text.split(' ').count() >= 7
 }
 
 /// Whether a word is in everyday or medical use.
-pub(crate) fn is_common(word: &str) -> bool {
+pub fn is_common(word: &str) -> bool {
     static WORDS: LazyLock<HashSet<&str, FixedState>> =
         LazyLock::new(|| COMMON_WORDS.iter().flat_map(|list| list.split_whitespace()).collect());
     let is_lower = |c: char| c.is_ascii_lowercase() || name::is_han(c);
@@ -96,17 +96,17 @@ fn is_term(text: &str) -> bool {
     kinds.any(|kind| !matches!(kind, Kind::Geography | Kind::Employer | Kind::Institution))
 }
 
-pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
+pub fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty())
 }
 
 /// Whether a text has only common words.
-pub(crate) fn is_plain(text: &str) -> bool {
+pub fn is_plain(text: &str) -> bool {
     is_term(text) || words(text).all(|word| word.len() <= 2 || is_common(word))
 }
 
 /// Whether a whole text is a person's name. `White` alone is not; `Mark White` is.
-pub(crate) fn is_name(text: &str) -> bool {
+pub fn is_name(text: &str) -> bool {
     if name::whole(text) != Some(Strength::Pattern) || is_term(text) {
         return false;
     }
@@ -120,7 +120,7 @@ pub(crate) fn is_name(text: &str) -> bool {
 }
 
 /// Whether a text has a listed given name beside a listed surname, or a title before a name.
-pub(crate) fn has_full_name(text: &str) -> bool {
+pub fn has_full_name(text: &str) -> bool {
     // A middle initial may stand between them.
     let tokens = || {
         text.split([' ', '(', ')', ';', ':']).filter(|token| token.trim_end_matches('.').len() > 1)
@@ -141,7 +141,7 @@ pub(crate) fn has_full_name(text: &str) -> bool {
 
 /// The most identifying kind that the text cleaner finds. It expects prose, so in a list
 /// of terms only its clearer findings count.
-pub(crate) fn suspected(text: &str) -> Option<Kind> {
+pub fn suspected(text: &str) -> Option<Kind> {
     if is_plain(text) && count_digits(text) < 5 {
         return None;
     }
@@ -168,12 +168,12 @@ pub(crate) fn suspected(text: &str) -> Option<Kind> {
 }
 
 /// Whether the text cleaner finds anything, however unsure it is.
-pub(crate) fn has_finding(text: &str) -> bool {
+pub fn has_finding(text: &str) -> bool {
     is_name(text) || !Cleaner::of(Scope::Value).find(text, &[]).is_empty()
 }
 
 /// Whether a text is a single Latin word, which gives the text cleaner no context.
-pub(crate) fn is_lone_word(text: &str) -> bool {
+pub fn is_lone_word(text: &str) -> bool {
     text.is_ascii() && !text.contains([' ', ',', '@', ':']) && count_digits(text) < 5
 }
 

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashSet;
 use medveil_anonymity::fingerprint::push;
+use medveil_classifier::OwnColumns;
 use medveil_deid_core::refusers::patient_key;
 use medveil_persons::register::{NumberRole, Numbers, PatientKey, Record, Wanted};
-use medveil_schema::{Cells, Index, OwnColumns, Table};
+use medveil_schema::{Cells, Index, Table};
 
 /// The columns of a table that say who its patients are.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]

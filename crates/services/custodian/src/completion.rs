@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_classifier::drafting::{self, Consumer};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::input::value;
@@ -14,7 +15,6 @@ use medveil_ledger::vocabulary::DataClass;
 use medveil_schema::clinical::{
     ClinicalRole, ClinicalRoles, EntryType, VariableClass, VariableClasses, is_personal,
 };
-use medveil_schema::drafting::{self, Consumer};
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Role, Schema, Table, ValueType, table_name};
 

@@ -1,8 +1,9 @@
 //! Drafts what an older or absent source dictionary does not say about a query's columns.
 
+use medveil_classifier::drafting;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::kind::Kind;
-use medveil_schema::{Column, Table, drafting};
+use medveil_schema::{Column, Table};
 
 /// Gives a column the kind with which it is described, in place of the detected one.
 pub(super) fn settle_kind(finding: &mut ColumnFinding, entry: Option<&Column>) {

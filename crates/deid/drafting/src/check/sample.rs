@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use foldhash::{HashMap, HashMapExt};
-use medveil_schema::{Profile, SampledColumn};
+use medveil_classifier::{Profile, SampledColumn};
 
 /// The samples of all tables, by file. They hold patient data.
 #[derive(Default)]

@@ -18,12 +18,12 @@ mod withholding;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_classifier::locator::Located;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Plan;
 use medveil_intake::dictionary_entries::has_confirmations;
 use medveil_intake::file_names::rename_in_schema;
 use medveil_intake::source::Source;
-use medveil_schema::locator::Located;
 use medveil_schema::variables::Notation;
 use medveil_schema::{Column, Form, Schema, SchemaError, Table};
 

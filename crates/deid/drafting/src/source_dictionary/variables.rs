@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use medveil_classifier::Inference;
+use medveil_classifier::locator::{Clues, Located, Locator, Purpose};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_errors::{Message, message};
@@ -10,9 +12,8 @@ use medveil_intake::dictionary_entries::{folder, has_confirmations, reads_file_n
 use medveil_intake::error::DatasetError;
 use medveil_intake::source::Source;
 use medveil_intake::{cluster, table_cells};
-use medveil_schema::locator::{Clues, Located, Locator, Purpose};
 use medveil_schema::variables::{AgeReading, Place, Shape};
-use medveil_schema::{Column, Inference, Schema, Table, table_name};
+use medveil_schema::{Column, Schema, Table, table_name};
 
 use super::delivered_items;
 use super::entries::is_closed;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use medveil_classifier::Inference;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::confirmation::Unconfirmed;
 use medveil_deid_core::plan::Plan;
@@ -13,7 +14,7 @@ use medveil_intake::name_list::list;
 use medveil_intake::request::Request;
 use medveil_intake::source::{Source, Sources};
 use medveil_report::Warning;
-use medveil_schema::{Inference, Schema};
+use medveil_schema::Schema;
 use medveil_words::{Text, Words, words};
 
 use super::entries::is_closed;

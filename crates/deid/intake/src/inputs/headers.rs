@@ -3,9 +3,10 @@
 
 use std::io::Read;
 
+use medveil_classifier::is_dictionary_header;
 use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_deid_core::csv::rows::{Row, first_rows};
-use medveil_schema::{has_word, is_dictionary_header, table_name};
+use medveil_schema::{has_word, table_name};
 
 use super::MisreadNames;
 use crate::formats::{Format, statistical};

@@ -9,13 +9,13 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use medveil_classifier::locator::Located;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::job::Job;
 use medveil_dicom::Image;
 use medveil_documents::Container;
 use medveil_platform::paths;
-use medveil_schema::locator::Located;
 use medveil_schema::variables::Shape;
 use medveil_schema::{Cells, StatedLayout};
 use medveil_scratch::Content;

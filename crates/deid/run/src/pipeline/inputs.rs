@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use medveil_classifier::locator::Purpose;
 use medveil_deid_core::job::Job;
 use medveil_intake::error::DatasetError;
 use medveil_intake::request::Request;
@@ -10,7 +11,6 @@ use medveil_intake::source::{Source, Sources, cache_heads};
 use medveil_intake::terms::FileTerms;
 use medveil_intake::trial::{SourceKey, TrialCache};
 use medveil_intake::{cluster, limits};
-use medveil_schema::locator::Purpose;
 use medveil_scratch::SpillStore;
 use medveil_study::study_record::StudyRecord;
 use medveil_table::StoredTable;

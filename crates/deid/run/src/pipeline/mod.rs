@@ -23,6 +23,7 @@ mod schema;
 use std::path::Path;
 use std::sync::Arc;
 
+use medveil_classifier::locator::Purpose;
 use medveil_deid_core::job::Job;
 use medveil_drafting::check::{CheckFindings, TableSamples};
 use medveil_intake::error::DatasetError;
@@ -30,7 +31,6 @@ use medveil_intake::place::Place;
 use medveil_intake::request::{Request, RunOutcome};
 use medveil_intake::source::{Source, Sources};
 use medveil_intake::table_cache::TableCache;
-use medveil_schema::locator::Purpose;
 use medveil_study::study_record::StudyRecord;
 
 use self::bound_plan::BoundPlan;

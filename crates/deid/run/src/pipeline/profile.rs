@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use medveil_classifier::Inference;
+use medveil_classifier::locator::Purpose;
 use medveil_drafting::check::TableSamples;
 use medveil_drafting::input_tables::InputTables;
 use medveil_drafting::source_dictionary::variables::{VariableSearch, is_named_by};
@@ -9,8 +11,7 @@ use medveil_intake::error::DatasetError;
 use medveil_intake::source::{Source, open};
 use medveil_intake::terms::FileTerms;
 use medveil_intake::trial::SourceKey;
-use medveil_schema::locator::Purpose;
-use medveil_schema::{Inference, Schema, Table};
+use medveil_schema::{Schema, Table};
 
 use super::inputs::Inputs;
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use medveil_classifier::Inference;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
@@ -17,7 +18,7 @@ use medveil_intake::source::{Source, Sources};
 use medveil_intake::trial::SourceKey;
 use medveil_report::Warning;
 use medveil_schema::meaning::DerivedItems;
-use medveil_schema::{Index, Inference, Schema as Model};
+use medveil_schema::{Index, Schema as Model};
 use medveil_study::needs::files::{NOTE_FILES, keep_unlisted, may_link};
 use medveil_study::needs::unmet::Offer;
 use medveil_study::study_record::{self, EarlierDays};

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use foldhash::HashSet;
+use medveil_classifier::OwnColumns;
 use medveil_deid_core::identity::Identifier;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
@@ -15,7 +16,7 @@ use medveil_intake::terms::FileTerms;
 use medveil_intake::{cluster, table_cells};
 use medveil_persons::register::{Export, NumberRole, Numbers, Patient, PatientKey, Record, Wanted};
 use medveil_recoding::register::{Register, Roll};
-use medveil_schema::{Cells, Index, OwnColumns, Table};
+use medveil_schema::{Cells, Index, Table};
 use medveil_study::succession::lost_register;
 use medveil_table::{FoundRow, LinkedTable, PatientRows};
 

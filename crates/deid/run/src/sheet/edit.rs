@@ -255,7 +255,7 @@ impl<'a> Edit<'a> {
         self.tables = Schema::new(self.tables).with_proposed_roles().tables().to_vec();
         self.tables = Schema::new(self.tables).with_proposed_meanings().tables().to_vec();
         if self.sheet.models.iter().any(|table| table.data_class.is_some()) {
-            let proposed = medveil_schema::drafting::propose_clinical(Schema::new(self.tables));
+            let proposed = medveil_classifier::drafting::propose_clinical(Schema::new(self.tables));
             self.tables = proposed.tables().to_vec();
         }
         for (place, answer) in &answers {

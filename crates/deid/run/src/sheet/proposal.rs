@@ -50,7 +50,7 @@ impl Sheet {
             pipeline::propose(request, &mut sources, record.as_ref(), cache, job)?;
         let (sources, preview) =
             (&sources.files, ExamplePreview::new(request, &sources.files, &mut model, job)?);
-        let model = medveil_schema::drafting::propose_clinical(model.with_proposed_roles());
+        let model = medveil_classifier::drafting::propose_clinical(model.with_proposed_roles());
         let proposer = SheetProposer {
             request,
             sources,

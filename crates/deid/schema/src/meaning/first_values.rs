@@ -7,8 +7,8 @@ use medveil_identifiers::kind::{Class, Kind};
 
 use super::layout_id;
 use crate::block_patients::BlockPatients;
+use crate::cells::Cells;
 use crate::model::{Column, Table, ValueType};
-use crate::profile::Cells;
 use crate::roles::Role;
 use crate::sample::{SEED, Sample, hash, mix};
 use crate::variables::Notation;

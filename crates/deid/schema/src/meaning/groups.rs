@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::block_patients::BlockPatients;
+use crate::cells::Cells;
 use crate::model::{Schema, Table};
-use crate::profile::Cells;
 use crate::roles::Role;
 use crate::sample::hash;
 

@@ -7,8 +7,8 @@ use medveil_identifiers::kind::Kind;
 
 use super::{RowUnit, layout_id};
 use crate::block_keys::BlockKeys;
+use crate::cells::Cells;
 use crate::model::{Schema, Table};
-use crate::profile::Cells;
 use crate::sample::Sample;
 
 /// How often the patients or visits of each table occur. The order of rows changes nothing.

@@ -12,8 +12,8 @@ use super::first_values::{FirstValues, PatientValues, Variable, item_columns};
 use super::{RowCounts, derivation, layout_id};
 use crate::block_keys::BlockKeys;
 use crate::block_patients::BlockPatients;
+use crate::cells::Cells;
 use crate::model::{Column, Schema, Table};
-use crate::profile::Cells;
 use crate::variables::{ItemCodes, Place};
 
 /// The evidence on rows and on derived columns. It holds patient data.

@@ -80,7 +80,7 @@ pub(super) fn remove_offset(label: &str, base: u16) -> String {
 }
 
 /// The month in a cell: `7`, `07`, `7月` or `JUL`.
-pub(crate) fn month_number(month: &str) -> Option<u8> {
+pub fn month_number(month: &str) -> Option<u8> {
     match number(month) {
         Some(month) => u8::try_from(month).ok().filter(|month| (1..=12).contains(month)),
         None => dates::day(&format!("15 {month} 2020")).map(Date::month),

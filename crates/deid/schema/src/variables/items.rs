@@ -8,8 +8,8 @@ use medveil_identifiers::cell;
 
 use super::shape::{CodedCells, Row, is_blank};
 use super::{Notation, Place};
+use crate::cells::Cells;
 use crate::model::{Column, Table};
-use crate::profile::Cells;
 use crate::text;
 
 /// The variables that one column of item codes selects.
@@ -262,7 +262,7 @@ impl Variable {
 }
 
 /// A numeric column gives every value decimals, even a date: `19750824.00000`.
-pub(crate) fn without_zero_fraction(cell: &str) -> &str {
+pub fn without_zero_fraction(cell: &str) -> &str {
     match cell.split_once('.') {
         Some((whole, zeros)) if text::is_digits(whole) && zeros.bytes().all(|b| b == b'0') => whole,
         _ => cell,

@@ -70,12 +70,12 @@ impl JsonFields {
 }
 
 /// The object or array in a cell.
-pub(crate) fn parse(cell: &str) -> Option<Value> {
+pub fn parse(cell: &str) -> Option<Value> {
     cell.trim_start().starts_with(['{', '[']).then(|| serde_json::from_str(cell).ok())?
 }
 
 /// Calls `each` with the pointer of every string, number and boolean.
-pub(crate) fn pointers(value: &Value, pointer: &str, each: &mut dyn FnMut(&str)) {
+pub fn pointers(value: &Value, pointer: &str, each: &mut dyn FnMut(&str)) {
     match value {
         Value::Object(members) => {
             members.iter().for_each(|(key, member)| pointers(member, &child(pointer, key), each));

@@ -23,7 +23,7 @@ mod ages;
 mod call;
 mod date_parts;
 mod items;
-pub(crate) mod json;
+pub mod json;
 mod place;
 mod shape;
 #[cfg(test)]
@@ -31,8 +31,8 @@ mod tests;
 mod withheld;
 
 pub use self::ages::AgeReading;
-pub(crate) use self::date_parts::month_number;
-pub(crate) use self::items::without_zero_fraction;
+pub use self::date_parts::month_number;
+pub use self::items::without_zero_fraction;
 pub use self::place::{ItemCodes, Notation, Place};
 pub use self::shape::{Shape, VariableCells};
 pub use self::withheld::WithheldItems;

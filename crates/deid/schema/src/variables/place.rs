@@ -284,7 +284,7 @@ impl Column {
         !matches!(self.kind.map(Kind::class), None | Some(Class::Sensitive | Class::Other))
     }
 
-    pub(crate) fn is_direct_identifier(&self) -> bool {
+    pub fn is_direct_identifier(&self) -> bool {
         self.kind.map(Kind::class) == Some(Class::DirectIdentifier)
     }
 }

@@ -9,8 +9,8 @@ use super::ages::{AgeReading, AgesWithUnit};
 use super::items::ItemVariables;
 use super::json::JsonFields;
 use super::{Notation, Place, date_parts};
+use crate::cells::Cells;
 use crate::model::{Table, table_name};
-use crate::profile::Cells;
 
 /// The steps from the columns of a file to the entries of its table.
 #[derive(Clone, Debug, PartialEq, Eq)]

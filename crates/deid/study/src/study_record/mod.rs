@@ -51,6 +51,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use medveil_classifier::Inference;
 use medveil_deid_core::receipt::{COMMON_DAYS, Receipt};
 use medveil_deid_core::study::{Handover, Study};
 use medveil_drafting::check::{CheckFindings, TableSamples};
@@ -61,7 +62,7 @@ use medveil_intake::key_file;
 use medveil_intake::layouts::RecordedInputs;
 use medveil_intake::request::{Request, RunOutcome};
 use medveil_intake::source::Source;
-use medveil_schema::{Index, Inference, Schema, Table};
+use medveil_schema::{Index, Schema, Table};
 use serde_json::{Value, json};
 
 use self::choices::{DIGITS_KEY, ReleaseChoices};

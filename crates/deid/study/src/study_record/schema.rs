@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_classifier::Inference;
 use medveil_deid_core::kind::Kind;
 use medveil_drafting::check::{self, CheckFindings, TableSamples};
 use medveil_drafting::input_tables::InputTables;
@@ -15,7 +16,7 @@ use medveil_intake::error::DatasetError;
 use medveil_intake::file_names::rename_in_schema;
 use medveil_intake::request::Request;
 use medveil_intake::source::Source;
-use medveil_schema::{Column, Inference, Schema, Table, ValueType, match_headers};
+use medveil_schema::{Column, Schema, Table, ValueType, match_headers};
 
 use super::choices::{is_protected, patient_column};
 use super::common_days;

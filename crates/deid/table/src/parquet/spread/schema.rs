@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_classifier::Profile;
+use medveil_classifier::locator::Survey;
 use medveil_deid_core::as_json;
 use medveil_deid_core::error::TableError;
 use medveil_persons::register::Wanted;
-use medveil_schema::locator::Survey;
 use medveil_schema::parts::{IdentifierShard, Owners};
 use medveil_schema::variables::{AgeReading, Shape};
-use medveil_schema::{Cells, Identifiers, Index, Indexer, Profile, Schema, Table};
+use medveil_schema::{Cells, Identifiers, Index, Indexer, Schema, Table};
 
 use super::exchange::{Exchange, MessageTopic, ONE, READ, Step, Tasks};
 use super::partition::{PartitionTask, TaskCommand};
