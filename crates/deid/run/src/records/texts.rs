@@ -3,7 +3,6 @@
 //! The first rule for `free-text` decides about a note. Its patient comes from the plan's `[notes]`,
 //! or from the other files of the run. Only then can its dates move with those of the tables.
 
-use std::io::Read as _;
 use std::sync::Arc;
 
 use medveil_decisions::fields::{Duty, FieldReader};

@@ -5,10 +5,13 @@ use std::collections::BTreeSet;
 use crate::architecture::sources;
 
 /// The crates that read a dictionary.
-const LATER_STAGES: [&str; 10] = [
+const LATER_STAGES: [&str; 13] = [
     "deid/treatment",
     "deid/checker",
     "deid/table",
+    "deid/intake",
+    "deid/recoding",
+    "deid/study",
     "deid/risk",
     "deid/report",
     "deid/run",
@@ -19,17 +22,15 @@ const LATER_STAGES: [&str; 10] = [
 ];
 
 /// Their parts that come before it: they recognise files, scan them, and draft or confirm it.
-const EARLIER_STAGES: [(&str, &str); 2] = [
+const EARLIER_STAGES: [(&str, &str); 4] = [
     (
         "deid/table",
         "csv/heading.rs csv/coded_header.rs csv/column_names.rs csv/sums.rs csv/look.rs \
          parquet/look.rs",
     ),
-    (
-        "deid/run",
-        "intake/ formats/ scan.rs schema.rs check/ sheet/ source_dictionary/ pipeline/profile.rs \
-         pipeline/schema.rs study_record/mod.rs study_record/schema.rs",
-    ),
+    ("deid/intake", "inputs/ formats/"),
+    ("deid/study", "study_record/mod.rs study_record/schema.rs"),
+    ("deid/run", "sheet/ pipeline/profile.rs pipeline/schema.rs"),
 ];
 
 /// The drafting module, and the guessers that are exported elsewhere.
@@ -64,10 +65,14 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ("deid/treatment/src/table.rs", "subject_of find_subject", NO_MODEL),
     ("deid/checker/src/labels/row.rs", "for_header", NO_MODEL),
     ("deid/table/src/bind.rs", "for_header", NO_MODEL),
-    ("deid/table/src/local/observe.rs", "for_header", NO_MODEL),
+    ("deid/table/src/recoding/observe.rs", "for_header", NO_MODEL),
     ("deid/run/src/identity/tables.rs", "subject_of for_header", NO_MODEL),
-    ("deid/run/src/study_record/plain_keys.rs", "subject_of", "continues studies without a schema"),
-    ("deid/run/src/losses/names.rs", "TableScanner", "judges a lost table that has no entry"),
+    (
+        "deid/study/src/study_record/plain_keys.rs",
+        "subject_of",
+        "continues studies without a schema",
+    ),
+    ("deid/intake/src/losses/names.rs", "TableScanner", "judges a lost table that has no entry"),
     (
         "services/custodian/src/credential_doubts.rs",
         "has_word",
@@ -133,7 +138,7 @@ fn guessers_in(text: &str) -> Vec<&'static str> {
     let mut words = BTreeSet::from_iter(words);
 
     // Statistics have an `Inference` of their own.
-    if !words.contains("medveil_schema") {
+    if !words.contains("medveil_classifier") {
         words.remove("Inference");
     }
     GUESSERS.split(' ').filter(|name| words.contains(name)).collect()
