@@ -6,7 +6,7 @@ use medveil_classifier::locator::Purpose;
 use medveil_deid_core::detect::{self, ColumnFinding};
 use medveil_deid_core::job::Job;
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::losses::search::{ScannedInputs, scan_readable};
 use medveil_intake::scanned::Scanned;
 use medveil_schema::meaning::DerivedItems;

@@ -11,7 +11,8 @@ use medveil_errors::phrase;
 use medveil_table::Spread;
 
 use crate::error::DatasetError;
-use crate::source::{Source, SourceError, names};
+use crate::source::{Source, names};
+use crate::source_error::SourceError;
 use crate::spool;
 
 impl Source {

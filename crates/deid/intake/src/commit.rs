@@ -23,7 +23,7 @@ use std::time::SystemTime;
 use medveil_platform::{paths, sharing};
 use serde::{Deserialize, Serialize};
 
-use crate::stage::StageError;
+use crate::stage_error::StageError;
 use crate::temporary::{PrivateFolder, uninterrupted};
 
 /// One entry of a journal. Its paths are absolute, and need not be Unicode.

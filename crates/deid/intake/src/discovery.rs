@@ -10,11 +10,13 @@ use medveil_schema::Schema;
 use medveil_scratch::Content;
 
 use crate::error::DatasetError;
-use crate::inputs as intake;
-use crate::inputs::{Scope, comments};
-use crate::layouts::Layouts;
+use crate::inputs::Scope;
+use crate::released::single;
 use crate::skipped::{Part, Skipped};
-use crate::source::{Source, SourceError, Sources, has_packed_data, read_error, single};
+use crate::source::{Source, Sources, has_packed_data};
+use crate::source_error::{SourceError, read_error};
+use crate::statements::Layouts;
+use crate::{comments, inputs as intake};
 
 /// What some inputs hold. It gives up its sources only to a caller that says what becomes of the
 /// skipped parts.

@@ -14,12 +14,10 @@ use medveil_hl7::{FileError as MessageFileError, PlanFault};
 use medveil_report::Report;
 use medveil_schema::SchemaError;
 
-use crate::limits::{MAX_COLUMNS, MAX_TABLES};
-use crate::losses::OpenLosses;
-use crate::request::Request;
-use crate::source::SourceError;
+use crate::loss::OpenLosses;
+use crate::source_error::SourceError;
 use crate::spool::SpoolError;
-use crate::stage::StageError;
+use crate::stage_error::StageError;
 
 /// The reasons why a run stops.
 #[derive(Debug, thiserror::Error, Coded)]
@@ -266,12 +264,6 @@ pub enum DatasetError {
 }
 
 impl DatasetError {
-    /// The refusal of a run that has written nothing yet.
-    pub fn refused_early(request: &Request<'_>, reasons: Vec<Message>) -> DatasetError {
-        let report = Box::new(Report::new(request.plan, request.study.id(), Vec::new()));
-        DatasetError::Refused { reasons, report, measurement: None }
-    }
-
     /// The refusal of a release that was written and measured.
     pub fn refused(
         reasons: Vec<Message>,
@@ -338,3 +330,8 @@ impl From<SpoolError> for DatasetError {
         DatasetError::File { file: std::env::temp_dir().display().to_string(), error }
     }
 }
+
+/// As many as a sheet of Excel has.
+pub(super) const MAX_COLUMNS: usize = 16_384;
+
+pub(super) const MAX_TABLES: usize = 10_000;

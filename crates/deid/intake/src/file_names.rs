@@ -22,9 +22,11 @@ use medveil_schema::{PSEUDONYM_LETTERS, Schema, before_pseudonym, split_extensio
 use medveil_words::Words;
 
 use crate::dictionary_entries::{is_named_after_patient, reads_file_name};
-use crate::formats::recognise::ends_in;
-use crate::formats::{Format, documents};
-use crate::source::{Source, SourceError, Sources, bare, holds_data};
+use crate::format::Format;
+use crate::formats::documents;
+use crate::source::data_files::ends_in;
+use crate::source::{Source, Sources, bare, holds_data};
+use crate::source_error::SourceError;
 
 /// Renames the sources, except those whose names `is_fixed` accepts.
 pub fn rename(

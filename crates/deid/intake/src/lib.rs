@@ -8,9 +8,12 @@
 //! |---|---|
 //! | `request`, `terms`, `error` | what a run is asked to do; the settings for one file; why it stops |
 //! | `inputs`, `packing`, `spool` | find and unpack the inputs; keep what was extracted from them |
-//! | `source`, `discovery`, `skipped` | the data that were found, and all that was passed over |
+//! | `housekeeping`, `code_page` | files that are no data; misread names in archives |
+//! | `full_text`, `office`, `comments` | all text of any file, for a search |
+//! | `source`, `discovery`, `released` | the data that were found; a file of a release |
+//! | `skipped`, `hidden_parts` | all that was passed over |
 //! | `formats` | recognises, scans and hashes each format, and reads its single records |
-//! | `layouts`, `dictionary_entries` | what a person has stated about a file |
+//! | `statements`, `layouts`, `dictionary_entries` | what a person has stated about a file |
 //! | `file_names`, `image_layout` | the names under which files are released |
 //! | `losses`, `limits`, `input_versions` | input that is unreadable, too large or changing |
 //! | `scanned`, `kinds` | the columns of a source, and their kinds |
@@ -23,7 +26,9 @@
 //! | `own_files`, `output_folders`, `temporary` | what a run may replace; its folders |
 
 pub mod cluster;
+mod code_page;
 pub mod columns;
+pub mod comments;
 pub mod commit;
 pub mod copies;
 pub mod dictionary_entries;
@@ -31,7 +36,11 @@ pub mod discovery;
 pub mod distinct;
 pub mod error;
 pub mod file_names;
+pub mod format;
 pub mod formats;
+pub mod full_text;
+pub mod hidden_parts;
+pub mod housekeeping;
 pub mod image_layout;
 pub mod input_versions;
 pub mod inputs;
@@ -39,14 +48,17 @@ pub mod key_file;
 pub mod kinds;
 pub mod layouts;
 pub mod limits;
+pub mod loss;
 pub mod losses;
 pub mod name_list;
 pub mod note_names;
+mod office;
 pub mod output_folders;
 pub mod own_files;
 pub mod packing;
 pub mod place;
 pub mod receipt_path;
+pub mod released;
 pub mod request;
 mod rows;
 pub mod scanned;
@@ -55,8 +67,11 @@ pub mod side_file;
 pub mod skipped;
 mod skipped_rows;
 pub mod source;
+pub mod source_error;
 pub mod spool;
 pub mod stage;
+pub mod stage_error;
+pub mod statements;
 mod stream;
 pub mod table_cache;
 pub mod table_cells;

@@ -4,12 +4,8 @@
 
 use medveil_deid_core::job::Job;
 
-use crate::error::DatasetError;
+use crate::error::{DatasetError, MAX_COLUMNS, MAX_TABLES};
 use crate::source::{Source, open};
-
-/// As many as a sheet of Excel has.
-pub(super) const MAX_COLUMNS: usize = 16_384;
-pub(super) const MAX_TABLES: usize = 10_000;
 
 pub fn check_tables(sources: &[Source]) -> Result<(), DatasetError> {
     let tables = sources.iter().filter(|source| source.format.table().is_some()).count();
@@ -31,7 +27,7 @@ pub fn check_columns(source: &Source, job: &Job<'_>) -> Result<(), DatasetError>
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::formats::Format;
+    use crate::format::Format;
 
     #[test]
     fn only_tables_count_towards_the_limit() {

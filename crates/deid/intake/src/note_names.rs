@@ -7,8 +7,9 @@ use medveil_deid_core::plan::builtin;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_documents::Container;
 
-use crate::formats::Format;
-use crate::source::{Source, SourceError, Sources};
+use crate::format::Format;
+use crate::source::{Source, Sources};
+use crate::source_error::SourceError;
 use crate::{file_names, inputs as intake};
 
 /// The names that a run would give to notes with these relative paths, in the same order.

@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::stage::{Stage, StageError};
+use crate::stage::Stage;
+use crate::stage_error::StageError;
 
 /// Where a release goes, and where a draft does. Both lie in one folder. A single path serves for
 /// either.

@@ -4,13 +4,14 @@
 //! output folder gets a hidden list of its files.
 
 use std::collections::BTreeSet;
-use std::io::{self};
+use std::io;
 use std::path::Path;
 
 use medveil_deid_core::receipt::Receipt;
 use medveil_table::IN_PARTS;
 
 use crate::formats::{folder_format, is_written_as};
+use crate::housekeeping::{BANDS, FILE};
 
 /// The name of the hidden list: a JSON array of paths.
 pub(super) const LIST: &str = ".medveil-files";
@@ -104,9 +105,3 @@ const RESULTS: [&[&str]; 4] = [
 
 /// What file managers leave in a folder that somebody has looked at.
 const CACHES: [&str; 2] = [".DS_Store", "Thumbs.db"];
-
-/// Its name in the release. It is no `.csv`, so that scripts which load every table skip it.
-pub const FILE: &str = "data-dictionary.md";
-
-/// The bounds of its bands, for programs.
-pub const BANDS: &str = "data-dictionary.json";

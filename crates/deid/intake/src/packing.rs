@@ -11,7 +11,7 @@ use medveil_errors::{Coded, message};
 use medveil_scratch::{Content, SpillStore, Spool, Spooled};
 use medveil_sheets::SheetError;
 
-use crate::source::invalid;
+use crate::source_error::invalid;
 
 /// The container of a file's data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

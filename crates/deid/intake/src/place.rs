@@ -8,7 +8,8 @@ use medveil_platform::paths;
 
 use crate::error::DatasetError;
 use crate::packing::Output;
-use crate::source::{Source, SourceError};
+use crate::source::Source;
+use crate::source_error::SourceError;
 
 /// The folder of a release while it is written.
 #[derive(Clone, Copy)]

@@ -17,8 +17,9 @@ use medveil_errors::{Message, message};
 use medveil_report::{Document, Report};
 use medveil_words::Words;
 
-use crate::formats::Format;
-use crate::losses::Loss;
+use crate::error::DatasetError;
+use crate::format::Format;
+use crate::loss::Loss;
 use crate::source::Source;
 use crate::trial::Trial;
 
@@ -185,4 +186,12 @@ pub struct Figures {
     pub risk: serde_json::Value,
     /// Figures of utility, by file.
     pub utility: serde_json::Value,
+}
+
+impl DatasetError {
+    /// The refusal of a run that has written nothing yet.
+    pub fn refused_early(request: &Request<'_>, reasons: Vec<Message>) -> DatasetError {
+        let report = Box::new(Report::new(request.plan, request.study.id(), Vec::new()));
+        DatasetError::Refused { reasons, report, measurement: None }
+    }
 }

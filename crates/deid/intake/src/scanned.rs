@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::error::DatasetError;
 use crate::formats::FormatError;
-use crate::layouts::hidden::Hidden;
+use crate::hidden_parts::Hidden;
 use crate::source::Source;
 
 /// The findings in one file.

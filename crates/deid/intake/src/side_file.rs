@@ -10,7 +10,7 @@ use medveil_platform::{paths, sharing};
 use medveil_scratch::Spooled;
 
 use crate::commit::{self, Kind, Move, Version};
-use crate::stage::StageError;
+use crate::stage_error::StageError;
 use crate::temporary::PrivateFolder;
 
 /// A file that waits for a stage, or for [`SideFile::publish`]. If it is

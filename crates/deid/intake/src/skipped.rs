@@ -7,7 +7,7 @@ use medveil_errors::{Coded as _, Message, phrase};
 use medveil_scratch::Content;
 use medveil_sheets::Workbook;
 
-use crate::inputs::comments;
+use crate::comments;
 use crate::spool::SpoolFile;
 
 /// Something in an input that was not read as data.

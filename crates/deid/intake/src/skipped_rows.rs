@@ -10,7 +10,7 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 
 use crate::error::DatasetError;
-use crate::formats::Format;
+use crate::format::Format;
 use crate::skipped::{Part, Skipped};
 use crate::source::Source;
 

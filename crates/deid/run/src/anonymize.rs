@@ -25,8 +25,10 @@ use medveil_intake::discovery::{Discovery, only};
 use medveil_intake::error::DatasetError;
 use medveil_intake::inputs::parts;
 use medveil_intake::packing::{Output, Packing};
+use medveil_intake::released::single;
 use medveil_intake::side_file::SideFile;
-use medveil_intake::source::{Source, SourceError, cache_heads, open, single};
+use medveil_intake::source::{Source, cache_heads, open};
+use medveil_intake::source_error::SourceError;
 use medveil_table::{Column, Counted, Distinct, Hidden, Recoded, Roles, Sought, Survey};
 use sha2::{Digest as _, Sha256};
 

@@ -12,7 +12,7 @@ use std::path::Path;
 use medveil_deid_core::receipt::{FORMAT_V1, FileReceipt, HexHash, Receipt};
 use medveil_errors::{Message, message};
 use medveil_intake::error::DatasetError;
-use medveil_intake::own_files::{BANDS, FILE};
+use medveil_intake::housekeeping::{BANDS, FILE};
 use medveil_intake::packing::Packing;
 use medveil_intake::receipt_path::is_inside;
 use medveil_platform::paths;

@@ -84,37 +84,39 @@ pub use medveil_intake::error::DatasetError;
 pub use medveil_intake::file_names::{
     is_generic_name, is_named_after, is_renamed_on_nodes, name_on_nodes,
 };
+pub use medveil_intake::format::Format;
 pub use medveil_intake::formats;
-pub use medveil_intake::formats::Format;
+pub use medveil_intake::full_text::{Unsearched, read_full_text};
+pub use medveil_intake::hidden_parts::Hidden;
 pub use medveil_intake::image_layout::group_images_by_patient;
 pub use medveil_intake::inputs::converted::Converted;
 pub use medveil_intake::inputs::declared::{
     FormatRule, UnknownFormat, declare_formats, declare_hints, declare_reading,
 };
-pub use medveil_intake::inputs::full_text::{Unsearched, read_full_text};
+pub use medveil_intake::inputs::discover_plain;
 pub use medveil_intake::inputs::known::open_known_list;
 pub use medveil_intake::inputs::parts::missing_parts;
 pub use medveil_intake::inputs::parts::names::table_of_part;
 pub use medveil_intake::key_file;
-pub use medveil_intake::layouts::hidden::Hidden;
 pub use medveil_intake::layouts::names::name_all_tables;
 pub use medveil_intake::layouts::{LayoutEditor, LayoutPlace};
+pub use medveil_intake::loss::{Loss, OpenLosses};
+pub use medveil_intake::losses::require_accepted;
 pub use medveil_intake::losses::search::{ScannedInputs, damaged_tables, lost_images};
-pub use medveil_intake::losses::{Loss, OpenLosses, require_accepted};
 pub use medveil_intake::note_names::{input_name, note_names};
 pub use medveil_intake::output_folders::OutputFolders;
 pub use medveil_intake::packing::UnpackError;
+pub use medveil_intake::released::released as released_source;
 pub use medveil_intake::request::{Figures, Released, Request, RunOutcome, Settled};
 pub use medveil_intake::scanned::Scanned;
 pub use medveil_intake::side_file::SideFile;
 pub use medveil_intake::side_file::resolved;
 pub use medveil_intake::skipped::{Part, Skipped};
-pub use medveil_intake::source::released as released_source;
-pub use medveil_intake::source::{
-    Source, SourceError, Sources, discover_plain, has_packed_data, is_data, is_named_as_image,
-};
+pub use medveil_intake::source::{Source, Sources, has_packed_data, is_data, is_named_as_image};
+pub use medveil_intake::source_error::SourceError;
 pub use medveil_intake::spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
-pub use medveil_intake::stage::{Stage, StageError};
+pub use medveil_intake::stage::Stage;
+pub use medveil_intake::stage_error::StageError;
 pub use medveil_intake::temporary;
 pub use medveil_intake::terms::file_keys;
 pub use medveil_intake::trial::{Trial, TrialCache};

@@ -6,7 +6,8 @@
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Unmatched;
-use medveil_intake::formats::{Format, cda};
+use medveil_intake::format::Format;
+use medveil_intake::formats::cda;
 use medveil_intake::request::Request;
 use medveil_intake::source::Source;
 use medveil_recoding::LocalRecoding;

@@ -6,23 +6,25 @@ use std::path::PathBuf;
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::Study;
 use medveil_intake::discovery::list;
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::{Format, documents, sheets};
-use medveil_intake::inputs::Scope;
-use medveil_intake::layouts::{Layouts, names};
+use medveil_intake::format::Format;
+use medveil_intake::formats::documents;
+use medveil_intake::inputs::{Scope, sheets};
+use medveil_intake::layouts::names;
 use medveil_intake::receipt_path::is_inside;
 use medveil_intake::request::Request;
-use medveil_intake::source::{Sources, read_error};
+use medveil_intake::source::{Source, Sources};
+use medveil_intake::source_error::read_error;
+use medveil_intake::statements::Layouts;
 use medveil_intake::{file_names, inputs as intake};
 use medveil_study::study_record::StudyRecord;
-use medveil_table::ParquetDescription;
+use medveil_table::{IN_PARTS, ParquetDescription};
 
 use crate::identity::notes;
 use crate::records::text_names;
-use crate::verify::described;
 
 /// The sources of a new run.
 pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, DatasetError> {
@@ -107,4 +109,13 @@ pub(super) fn read_as_stored(receipt: &Receipt, study: &Study) -> Option<bool> {
         Some(file) => Some(!ParquetDescription::parse(&file.format).by_value),
         None => study.reads_tables_as_stored().or(find(Format::Csv).is_none().then_some(false)),
     }
+}
+
+/// The source in the format of the receipt, where its content leaves a doubt.
+pub(crate) fn described(source: Source, file: &FileReceipt) -> Source {
+    let is_doubtful = |format: &Format| format.facts().is_doubtful;
+    let described = Format::described(&file.format)
+        .filter(|format| is_doubtful(format) && is_doubtful(&source.format));
+    let in_parts = file.format == IN_PARTS;
+    Source { format: described.unwrap_or(source.format), in_parts, ..source }
 }

@@ -152,7 +152,7 @@ pub(crate) fn shard(hash: u64, shards: usize) -> usize {
     ((u128::from(hash) * shards as u128) >> 64) as usize
 }
 
-pub(crate) const SEED: u64 = 0x243f_6a88_85a3_08d3;
+pub const SEED: u64 = 0x243f_6a88_85a3_08d3;
 
 pub const VALUES: usize = 1024;
 

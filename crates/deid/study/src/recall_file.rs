@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::extract::Recalled;
 use medveil_intake::error::DatasetError;
 use medveil_intake::side_file::SideFile;
-use medveil_intake::stage::StageError;
+use medveil_intake::stage_error::StageError;
 
 /// What is recalled of each table of this dictionary; nothing if no file lies beside it.
 ///

@@ -12,8 +12,8 @@ use medveil_risk::{Column, ColumnMarks, Grain, Layout, Role, Topic};
 use medveil_schema::{ColumnRoles, KnownAs, Role as SourceRole, ValueType};
 
 use crate::bind::Binding;
+use crate::grain;
 use crate::shared_facts::Terms;
-use crate::summary;
 
 /// The meaning of a table's columns; `None` unless it describes patients. `labels` is its recoding.
 pub(crate) fn layout(
@@ -26,8 +26,8 @@ pub(crate) fn layout(
         return None;
     }
     let grain = match terms.beside.grain {
-        summary::Grain::Person => Grain::Patient,
-        summary::Grain::Visit if model.is_none() => Grain::Visit,
+        grain::Grain::Person => Grain::Patient,
+        grain::Grain::Visit if model.is_none() => Grain::Visit,
         _ if binding.lists_visits => Grain::Visit,
         _ => Grain::Detail,
     };

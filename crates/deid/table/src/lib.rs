@@ -14,6 +14,7 @@
 //! |---|---|
 //! | `input`, `head`, `reader`, `writer` | a table of any format; its first records; its codecs |
 //! | [`csv`], `parquet` | the formats, a folder each |
+//! | `spread` | runs each pass on the partitions of a cluster, and merges their results |
 //! | `outcome`, `observer`, `memo` | the result for one table; its cells; cached findings |
 //! | `block`, `pass`, `release` | encoded columns; the passes that look at them; the last pass |
 //! | `record_bytes` | puts the records of any format together from codes |
@@ -52,6 +53,7 @@ mod execute;
 mod fingerprints;
 mod gather;
 mod generalise;
+mod grain;
 mod head;
 mod implied_ages;
 mod input;
@@ -77,6 +79,7 @@ mod sample;
 mod screen;
 mod search;
 mod shared_facts;
+mod spread;
 mod summary;
 mod survey;
 mod transformed;
@@ -123,15 +126,13 @@ pub use crate::recoding::observe::observe;
 pub use crate::release::release;
 pub use crate::search::search;
 
+pub use crate::grain::Grain;
 pub use crate::parquet::loan::{Lender, Loan};
 pub use crate::parquet::logical::frame_types;
 pub use crate::parquet::merge::merge_partitions;
 pub use crate::parquet::part::{ParquetRecords, write_records};
 pub use crate::parquet::parts::{IN_PARTS, hash_parts};
 pub use crate::parquet::record as parquet_record;
-pub use crate::parquet::spread::exchange;
-pub use crate::parquet::spread::partition::Partition;
-pub use crate::parquet::spread::{Answers, Cluster, Round, Spread};
 pub use crate::parquet::table::{ParquetPart, ParquetTable};
 pub use crate::parquet::values::ColumnTypes;
 pub use crate::parquet::zone::{TimeZone, UnknownTimeZone};
@@ -140,7 +141,10 @@ pub use crate::recode::{Counted, Recoded, Roles};
 pub use crate::repeated::Repeated;
 pub use crate::sample::{ColumnSamples, sample};
 pub use crate::shared_facts::{SharedFacts, TableContext, Terms};
-pub use crate::summary::{Grain, TableSummary, look};
+pub use crate::spread::exchange;
+pub use crate::spread::partition::Partition;
+pub use crate::spread::{Answers, Cluster, Round, Spread};
+pub use crate::summary::{TableSummary, look};
 pub use crate::survey::{Column, Sought, Survey};
 pub use crate::watch::{Hidden, is_watched};
 pub use medveil_risk::CodedColumn;

@@ -15,11 +15,12 @@ use medveil_anonymity::fingerprint::{SEED, both, push, spread};
 use medveil_anonymity::tally::{FingerprintMap, under};
 use medveil_decisions::Emptied;
 use medveil_deid_core::cell::text;
+use medveil_deid_core::kind::{Class, Kind};
 use medveil_identifiers::decimal::Decimal;
+use medveil_treatment::Fate;
 
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue};
-use crate::summary::is_kept;
 use crate::transformed::{CellDecision, TransformedBlock};
 
 /// A column that repeats the numbers of other columns.
@@ -285,6 +286,19 @@ impl ChangedNumbers {
             self.repeated.insert(repeated, places);
         }
     }
+}
+
+/// Whether a column leaves unchanged and may hold numbers that are no identifiers.
+pub(super) fn is_kept(binding: &Binding, column: usize) -> bool {
+    matches!(binding.columns[column].fate, Fate::Keep)
+        && measures(binding.columns[column].finding.kind)
+}
+
+pub(crate) fn measures(kind: Option<Kind>) -> bool {
+    let named = |kind: Kind| matches!(kind.class(), Class::DirectIdentifier | Class::FreeText);
+    !kind.is_some_and(|kind| {
+        named(kind) || matches!(kind, Kind::BirthDate | Kind::EventDate | Kind::Age)
+    })
 }
 
 #[cfg(test)]

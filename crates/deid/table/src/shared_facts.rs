@@ -35,9 +35,9 @@ use medveil_treatment::{KnownDays, TableTreatment};
 use crate::bind::Binding;
 use crate::block::{ColumnBlock, NewValue, StoredTable};
 use crate::fingerprints::{NO_ID, ids, patient_ids, people};
+use crate::grain::Grain;
 use crate::observer::ReleaseObserver;
 use crate::repeated::{ChangedNumbers, Repeated};
-use crate::summary::Grain;
 use crate::transformed::{CellDecision, TransformedBlock};
 
 /// The inputs of a run for one table.

@@ -2,45 +2,20 @@
 
 use std::collections::HashSet;
 
-use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::action::Output;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::kind::{Class, Kind};
-use medveil_schema::meaning::RowUnit;
 use medveil_treatment::Fate;
 
 use crate::bind::Binding;
 use crate::block::TextRows;
 use crate::column_kinds;
 use crate::fingerprints::{NO_ID, id_in_column};
+use crate::grain::Grain;
 use crate::input::TableInput;
 use crate::reader::TableReader;
+use crate::repeated::{is_kept, measures};
 use crate::shared_facts::Terms;
-
-/// The kind of thing that a record of a table describes.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize,
-)]
-pub enum Grain {
-    /// A person, who has no other record in the table.
-    Person,
-    /// A visit, which has no other record in the table.
-    Visit,
-    /// One of several things that belong to a visit or a person.
-    #[default]
-    Part,
-}
-
-impl Grain {
-    pub fn from_row(row: Option<RowUnit>) -> Grain {
-        match row {
-            Some(RowUnit::Patient) => Grain::Person,
-            Some(RowUnit::Visit) => Grain::Visit,
-            Some(RowUnit::Detail) | None => Grain::Part,
-        }
-    }
-}
 
 /// The properties of a table that matter to the other tables of a run.
 #[derive(Clone, Debug, Default)]
@@ -109,17 +84,4 @@ fn is_unique(binding: &Binding, rows: &impl TextRows, column: usize) -> bool {
 pub(super) fn is_changed(binding: &Binding, column: usize) -> bool {
     let same = matches!(binding.columns[column].fate, Fate::Apply { output: Output::Same, .. });
     same && measures(binding.columns[column].finding.kind)
-}
-
-/// Whether a column leaves unchanged and may hold numbers that are no identifiers.
-pub(super) fn is_kept(binding: &Binding, column: usize) -> bool {
-    matches!(binding.columns[column].fate, Fate::Keep)
-        && measures(binding.columns[column].finding.kind)
-}
-
-fn measures(kind: Option<Kind>) -> bool {
-    let named = |kind: Kind| matches!(kind.class(), Class::DirectIdentifier | Class::FreeText);
-    !kind.is_some_and(|kind| {
-        named(kind) || matches!(kind, Kind::BirthDate | Kind::EventDate | Kind::Age)
-    })
 }

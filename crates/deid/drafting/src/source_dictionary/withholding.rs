@@ -9,7 +9,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_errors::{Message, message};
 use medveil_intake::dictionary_entries::series;
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::name_list::list;
 use medveil_intake::request::Request;
 use medveil_intake::source::{Source, Sources};

@@ -1,16 +1,17 @@
 //! The contract of a format in a run: recognising its files, scanning and hashing them.
 
-use medveil_deid_core::detect;
-use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::detect::{self, ColumnFinding};
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_errors::Message;
 use medveil_table::{Codec, Written};
 
+use super::FormatError;
 use super::layout::RecordAccess;
 use super::recognise::UnknownFile;
-use super::{Format, FormatError};
-use crate::source::{Source, SourceError};
+use crate::format::Format;
+use crate::source::Source;
+use crate::source_error::SourceError;
 
 /// The properties of a format that other code depends on.
 #[derive(Debug)]

@@ -8,8 +8,7 @@ use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::{Blocks, RawBlock};
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::csv::encoding::UTF8_MARK;
-use medveil_deid_core::detect;
-use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::detect::{self, ColumnFinding};
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_scratch::{Content, Storage};
@@ -19,7 +18,8 @@ use super::FormatError;
 use super::contract::{Facts, FileFormat};
 use super::layout::{Layout, MAX_RECORD, RecordAccess, RecordIndex, write_chosen};
 use super::recognise::UnknownFile;
-use crate::source::{Source, SourceError};
+use crate::source::Source;
+use crate::source_error::SourceError;
 
 /// Delimited text. It takes every file that no other format claims.
 #[derive(Debug)]

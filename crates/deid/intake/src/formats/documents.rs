@@ -12,9 +12,12 @@ use medveil_report::Warning;
 use medveil_scratch::{Content, Spool};
 use medveil_words::Words;
 
-use super::recognise::ends_in;
-use super::{Format, resources, sheets};
-use crate::source::{Source, SourceError, Sources, bare};
+use super::resources;
+use crate::format::Format;
+use crate::source::data_files::ends_in;
+use crate::source::data_files::stem;
+use crate::source::{Source, Sources, bare};
+use crate::source_error::SourceError;
 use crate::spool::SpoolFile;
 
 /// The usual extensions of documents.
@@ -111,7 +114,7 @@ pub(crate) fn table(path: &Path, name: &str, lines: Content) -> io::Result<Sourc
     let mut text = Spool::temporary();
     json_lines::write_csv(BufReader::new(lines), &mut text)?;
     let text = text.finish()?;
-    let (name, size) = (format!("{}.csv", sheets::stem(name)), text.size()?);
+    let (name, size) = (format!("{}.csv", stem(name)), text.size()?);
     Ok(Source {
         text: Some(SpoolFile::new(text)),
         encoding: Some(Encoding::Utf8),

@@ -16,11 +16,14 @@ use medveil_errors::{Coded, Message};
 use medveil_scratch::{Storage, stored_path};
 use medveil_table::Written;
 
+use super::FormatError;
 use super::contract::{Extent, Facts, FileFormat, Structure};
 use super::layout::{Layout, Placed, RecordAccess, RecordIndex};
 use super::recognise::UnknownFile;
-use super::{Format, FormatError};
-use crate::source::{Source, SourceError, discover_plain, is_named_as_image};
+use crate::format::Format;
+use crate::inputs::discover_plain;
+use crate::source::{Source, is_named_as_image};
+use crate::source_error::SourceError;
 
 /// DICOM.
 #[derive(Debug)]

@@ -11,7 +11,7 @@ use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_dicom::Image;
 use medveil_scratch::Storage;
 
-use super::Format;
+use crate::format::Format;
 use crate::source::Source;
 
 /// The longest record that is read, in bytes.

@@ -21,7 +21,8 @@ use super::FormatError;
 use super::contract::{Facts, FileFormat, Structure};
 use super::layout::{InMemory, Layout, MAX_RECORD, Placed, RecordAccess, RecordFault, RecordIndex};
 use super::recognise::UnknownFile;
-use crate::source::{Source, SourceError};
+use crate::source::Source;
+use crate::source_error::SourceError;
 
 /// HL7 v2.
 #[derive(Debug)]

@@ -7,8 +7,6 @@
 //! | `recognise` | finds the format of a file, and refuses files that only look like data |
 //! | `csv`, `parquet`, `resources`, `messages`, [`images`], `texts` | the formats, a file each |
 //! | `documents`, `cda` | notes in containers; CDA |
-//! | `sheets` | workbooks, whose sheets become CSV |
-//! | `statistical` | SAS transport, SPSS and Stata files, whose tables become CSV |
 
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::receipt::FileReceipt;
@@ -17,6 +15,7 @@ use medveil_fhir::FhirFileError;
 
 use self::contract::FileFormat;
 use crate::error::DatasetError;
+pub use crate::format::Format;
 
 pub mod cda;
 mod contract;
@@ -28,31 +27,10 @@ pub mod messages;
 mod parquet;
 pub(super) mod recognise;
 pub mod resources;
-pub mod sheets;
-pub(super) mod statistical;
 pub mod texts;
 
 pub use contract::{Extent, Facts, Structure};
 pub use layout::{Layout, MAX_RECORD, Placed, RecordAccess, RecordFault, RecordIndex};
-
-/// The supported formats, recognised by content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Format {
-    /// Delimited text.
-    Csv,
-    /// Apache Parquet.
-    Parquet,
-    /// FHIR, one resource or Bundle a line.
-    FhirNdjson,
-    /// FHIR, one resource or Bundle.
-    FhirJson,
-    /// HL7 v2 messages.
-    Hl7,
-    /// DICOM images, a file each.
-    Dicom,
-    /// Notes, a record each: plain text, DOCX, RTF, HTML, PDF and CDA.
-    Text,
-}
 
 impl Format {
     /// All formats, in the order in which they are asked whether a file is theirs.
@@ -78,10 +56,6 @@ impl Format {
         }
     }
 }
-
-/// The formats, for the message that a folder holds none of them.
-pub(super) const READABLE: &str =
-    "CSV, workbooks, Parquet, FHIR JSON, FHIR NDJSON, HL7 v2, DICOM, plain text, documents";
 
 /// The faults of files, by format.
 #[derive(Debug, thiserror::Error, Coded)]

@@ -5,8 +5,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::cell::same_header;
-use medveil_deid_core::detect;
-use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::detect::{self, ColumnFinding};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
@@ -19,7 +18,8 @@ use super::FormatError;
 use super::contract::{Facts, FileFormat};
 use super::layout::{Layout, MAX_RECORD, RecordAccess, RecordFault, RecordIndex};
 use super::recognise::UnknownFile;
-use crate::source::{Source, SourceError};
+use crate::source::Source;
+use crate::source_error::SourceError;
 
 /// Apache Parquet. The header of a file has the names and types of its columns.
 #[derive(Debug)]

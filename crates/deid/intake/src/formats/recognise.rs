@@ -2,9 +2,11 @@
 
 use std::path::Path;
 
-use super::{Format, texts};
+use super::texts;
+use crate::format::Format;
 use crate::packing::Packing;
-use crate::source::SourceError;
+use crate::source::data_files::ends_in;
+use crate::source_error::SourceError;
 
 /// A file whose format is not known yet.
 pub(crate) struct UnknownFile<'a> {
@@ -55,11 +57,6 @@ impl UnknownFile<'_> {
     pub(super) fn text(&self) -> &[u8] {
         self.head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(self.head).trim_ascii_start()
     }
-}
-
-pub(crate) fn ends_in(path: &Path, wanted: &[&str]) -> bool {
-    let ending = path.extension().map(|ending| ending.to_string_lossy().to_ascii_lowercase());
-    ending.is_some_and(|ending| wanted.contains(&ending.as_str()))
 }
 
 /// Describes a file that is no workbook, although a spreadsheet program opens it. Hospital systems

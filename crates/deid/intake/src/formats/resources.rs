@@ -17,7 +17,8 @@ use super::FormatError;
 use super::contract::{Extent, Facts, FileFormat, Structure};
 use super::layout::{Layout, RecordAccess, RecordFault, RecordIndex, write_chosen};
 use super::recognise::UnknownFile;
-use crate::source::{Source, SourceError};
+use crate::source::Source;
+use crate::source_error::SourceError;
 
 /// FHIR in JSON.
 #[derive(Debug)]
@@ -221,7 +222,9 @@ impl RecordIndex for WholeFile {
 
 /// Finds the files that the passes before the release can skip.
 pub fn outline(sources: &mut [Source], job: &Job<'_>) {
-    for source in sources.iter_mut().filter(|source| source.format == super::Format::FhirNdjson) {
+    for source in
+        sources.iter_mut().filter(|source| source.format == crate::format::Format::FhirNdjson)
+    {
         source.outline =
             source.content().map(|input| Outline::read(input, job)).unwrap_or_default();
     }

@@ -21,7 +21,8 @@ use super::documents::{self, OpenDocument};
 use super::recognise::UnknownFile;
 use super::{FormatError, cda};
 use crate::error::DatasetError;
-use crate::source::{Source, SourceError};
+use crate::source::Source;
+use crate::source_error::SourceError;
 
 /// The format, for receipts and reports.
 pub const FORMAT: &str = "text";

@@ -9,10 +9,10 @@ use medveil_errors::Coded;
 use medveil_scratch::{SpillStore, Spool, stored_path};
 use zip::{CompressionMethod, ZipArchive};
 
-use super::code_page::{self, MisreadNames};
 use super::entry::InputFile;
+use crate::code_page::{self, MisreadNames};
 use crate::packing::{ANY, RATIO};
-use crate::source::invalid;
+use crate::source_error::invalid;
 use crate::spool::SpoolFile;
 
 /// The maximum number of files and folders in an archive.
@@ -52,7 +52,7 @@ enum ArchiveFault {
 
 /// The reasons why one member cannot be read.
 #[derive(Clone, Copy, Debug, thiserror::Error, Coded)]
-pub(super) enum MemberFault {
+pub(crate) enum MemberFault {
     #[error("it is encrypted; unpack the archive with its password and give the folder")]
     #[coded("input.encrypted", "文件已加密；请先用密码解压，再以文件夹作为输入")]
     Encrypted,
@@ -68,7 +68,7 @@ pub(super) enum MemberFault {
 }
 
 /// The bytes that an archive may still unpack to.
-pub(super) struct UnpackBudget(u64);
+pub(crate) struct UnpackBudget(u64);
 
 impl UnpackBudget {
     /// The budget of an archive. That of a folder is unlimited.
@@ -77,11 +77,11 @@ impl UnpackBudget {
         archive.map_or(UnpackBudget(u64::MAX), |metadata| UnpackBudget::for_size(metadata.len()))
     }
 
-    pub(super) fn for_size(size: u64) -> UnpackBudget {
+    pub(crate) fn for_size(size: u64) -> UnpackBudget {
         UnpackBudget(size.saturating_mul(RATIO).saturating_add(ANY).min(MAX_GIB << 30))
     }
 
-    pub(super) fn spend(&mut self, bytes: u64) -> io::Result<()> {
+    pub(crate) fn spend(&mut self, bytes: u64) -> io::Result<()> {
         self.0 = self.0.checked_sub(bytes).ok_or_else(|| invalid(ArchiveFault::TooLarge))?;
         Ok(())
     }
@@ -100,7 +100,7 @@ pub(super) fn is_archive(entry: &InputFile) -> bool {
 }
 
 /// Unpacks all members and puts `prefix` before their names. The limits are checked first.
-pub(super) fn unpack(
+pub(crate) fn unpack(
     archive: &InputFile,
     prefix: &str,
     misread: &mut MisreadNames,

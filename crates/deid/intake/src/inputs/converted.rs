@@ -9,8 +9,6 @@ use std::fs;
 use std::io::{self, BufWriter, Write as _};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
-#[cfg(unix)]
-use std::os::unix::fs::symlink as link;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
@@ -26,13 +24,20 @@ use medveil_table::ParquetTable;
 
 use super::entry::InputFile;
 use super::parts::names::table_of_part;
-use super::{parts, table_logs};
+use super::{discover_plain, parts, table_logs};
 use crate::file_names::{is_renamed_on_nodes, name_on_nodes};
+use crate::format::Format;
+use crate::formats::MAX_RECORD;
+use crate::layouts::reading;
+use crate::source::{Source, Sources};
+use crate::source_error::{SourceError, invalid, read_error};
+use crate::statements::Layouts;
+
+#[cfg(unix)]
+use std::os::unix::fs::symlink as link;
+
 #[cfg(not(unix))]
 use crate::formats::images::link;
-use crate::formats::{Format, MAX_RECORD};
-use crate::layouts::{Layouts, reading};
-use crate::source::{Source, SourceError, Sources, discover_plain, invalid, read_error};
 
 /// A private temporary folder with a dataset's converted tables, and links to its other files.
 #[derive(Debug)]

@@ -9,7 +9,7 @@ use std::sync::{Mutex, PoisonError};
 use medveil_errors::Coded;
 use medveil_table::{Hints, TimeZone};
 
-use crate::formats::Format;
+use crate::format::Format;
 
 /// The format of some files, parsed from `FORMAT` or `PATTERN=FORMAT`, such as `*.txt=text`.
 ///

@@ -4,8 +4,10 @@ use medveil_errors::message;
 
 use super::{head, quote_as_recorded};
 use crate::error::DatasetError;
-use crate::formats::{Format, texts};
-use crate::source::{Source, SourceError, Sources, read_error};
+use crate::format::Format;
+use crate::formats::texts;
+use crate::source::{Source, Sources};
+use crate::source_error::{SourceError, read_error};
 
 /// Delimiters that exports use, and that are never detected.
 const UNUSUAL: &[u8] = b"$^~!#";

@@ -10,36 +10,36 @@ use medveil_scratch::{Content, Spool};
 use medveil_table::ParquetPart;
 use medveil_table::csv::Unquoted;
 
-use super::Scope;
 use super::archive::MemberFault;
-use crate::formats::recognise::{UnknownFile, ends_in};
-use crate::formats::{Format, documents, images, sheets, statistical};
+use super::{Scope, sheets, statistical};
+use crate::format::Format;
+use crate::formats::recognise::UnknownFile;
+use crate::formats::{documents, images};
 use crate::packing::Packing;
-use crate::source::{Source, SourceError, Sources, bare, invalid, read_error};
+use crate::source::data_files::{ends_in, head};
+use crate::source::{Source, Sources, bare};
+use crate::source_error::{SourceError, invalid, read_error};
 use crate::spool::SpoolFile;
-
-/// The number of bytes from which a format is recognised.
-pub(super) const HEAD: usize = 64 << 10;
 
 /// A file whose format is not known yet.
 #[derive(Clone)]
-pub(super) struct InputFile {
+pub(crate) struct InputFile {
     /// Its path. That of a member follows the path of its archive.
-    pub(super) path: PathBuf,
+    pub(crate) path: PathBuf,
     /// Its name in the inputs, with `/` between folders.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// The content, if it does not lie at `path`.
-    pub(super) content: Option<SpoolFile>,
+    pub(crate) content: Option<SpoolFile>,
     /// Why a member of an archive has no content.
-    pub(super) fault: Option<MemberFault>,
+    pub(crate) fault: Option<MemberFault>,
     /// Whether it comes from a pipe or a query, and so has no extension.
-    pub(super) is_piped: bool,
+    pub(crate) is_piped: bool,
     /// The first bytes, while the file is being recognised.
-    pub(super) head: Option<Vec<u8>>,
+    pub(crate) head: Option<Vec<u8>>,
 }
 
 impl InputFile {
-    pub(super) fn new(path: PathBuf, name: String) -> InputFile {
+    pub(crate) fn new(path: PathBuf, name: String) -> InputFile {
         InputFile { path, name, content: None, fault: None, is_piped: false, head: None }
     }
 
@@ -48,7 +48,7 @@ impl InputFile {
         Ok(InputFile { head: Some(self.head()?), ..self.clone() })
     }
 
-    pub(super) fn open(&self) -> io::Result<Content> {
+    pub(crate) fn open(&self) -> io::Result<Content> {
         match (&self.content, self.fault) {
             (_, Some(fault)) => Err(invalid(fault)),
             (Some(content), _) => Ok(content.open()),
@@ -68,7 +68,7 @@ impl InputFile {
         self.head().is_ok_and(|head| head.starts_with(b"PAR1"))
     }
 
-    pub(super) fn as_part(&self) -> ParquetPart {
+    pub(crate) fn as_part(&self) -> ParquetPart {
         let entry = self.clone();
         ParquetPart::new(move || entry.open()?.into_handle())
     }
@@ -83,7 +83,7 @@ impl InputFile {
     }
 
     /// Whether it has one of these extensions, apart from that of a compression.
-    pub(super) fn ends_in(&self, extensions: &[&str]) -> bool {
+    pub(crate) fn ends_in(&self, extensions: &[&str]) -> bool {
         ends_in(Path::new(bare(&self.name)), extensions)
     }
 
@@ -157,7 +157,7 @@ impl InputFile {
         Ok(())
     }
 
-    pub(super) fn size(&self) -> io::Result<u64> {
+    pub(crate) fn size(&self) -> io::Result<u64> {
         match &self.content {
             Some(content) => content.size(),
             None => Content::open(&self.path)?.size(),
@@ -172,13 +172,6 @@ impl InputFile {
         sources.images.push(Image { path, name: self.name.clone(), size: self.size()? });
         Ok(())
     }
-}
-
-/// The first bytes, which reveal the format.
-pub fn head(content: impl Read) -> io::Result<Vec<u8>> {
-    let mut head = Vec::with_capacity(HEAD);
-    content.take(HEAD as u64).read_to_end(&mut head)?;
-    Ok(head)
 }
 
 /// Replaces the text of an export without quoting by one that a CSV reader understands.
@@ -220,7 +213,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("a.csv");
         let open = |delimiter| {
-            super::declared::declare_hints(Hints { delimiter, ..Hints::default() });
+            crate::inputs::declared::declare_hints(Hints { delimiter, ..Hints::default() });
             crate::discovery::only(&path).unwrap()
         };
         let text = |source: &Source| io::read_to_string(source.content().unwrap()).unwrap();

@@ -8,9 +8,11 @@ use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_deid_core::csv::rows::{Row, first_rows};
 use medveil_schema::{has_word, table_name};
 
-use super::MisreadNames;
-use crate::formats::{Format, statistical};
-use crate::source::{Source, SourceError, Sources, read_error};
+use super::statistical;
+use crate::code_page::MisreadNames;
+use crate::format::Format;
+use crate::source::{Source, Sources};
+use crate::source_error::{SourceError, read_error};
 
 /// Corrects how the tables are read.
 ///

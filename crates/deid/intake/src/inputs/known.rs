@@ -12,10 +12,13 @@ use medveil_schema::Cells;
 use medveil_table::{Codec, Hints, Job};
 
 use super::entry::InputFile;
-use super::{Scope, archive, declared, parts, side_files};
-use crate::formats::{Format, MAX_RECORD, statistical};
+use super::{Scope, archive, declared, parts, statistical};
+use crate::format::Format;
+use crate::formats::MAX_RECORD;
+use crate::housekeeping;
 use crate::packing::Packing;
-use crate::source::{Source, Sources, invalid};
+use crate::source::{Source, Sources};
+use crate::source_error::invalid;
 
 /// Reads a list from text, a workbook, or one table in any format that inputs may have.
 ///
@@ -61,7 +64,7 @@ fn only_table(path: &Path) -> io::Result<Source> {
                 && source.hidden.sheets.is_empty()
                 && skipped
                     .iter()
-                    .all(|name| side_files::by_name(name) || name.ends_with(".DS_Store")) =>
+                    .all(|name| housekeeping::by_name(name) || name.ends_with(".DS_Store")) =>
         {
             Ok(source.clone())
         }

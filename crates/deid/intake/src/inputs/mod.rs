@@ -3,7 +3,7 @@
 //! | module | subject |
 //! |---|---|
 //! | `entry` | one file: its container, its format, its sources |
-//! | `archive` | zip archives and their limits |
+//! | `archive`, `tar` | archives and their limits |
 //! | `side_files` | files that lie beside data and hold none |
 //! | `unsupported` | formats that are named and never released |
 //! | `discs` | viewers and cover pages on DICOM CDs |
@@ -12,13 +12,12 @@
 //! | `converted` | such tables as single files, for registration |
 //! | `known` | the list of `--known` in any table format |
 //! | `declared` | formats that the user states |
-//! | `full_text`, `office`, `tar` | all text of any file, for a search |
-//! | `comments` | the text of a workbook that is in no cell |
+//! | `sheets` | workbooks, whose sheets become CSV |
+//! | `statistical` | SAS transport, SPSS and Stata files, whose tables become CSV |
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use medveil_dicom::exchange::INCOMPLETE_FOLDER;
 use medveil_platform::paths;
@@ -28,36 +27,38 @@ use medveil_words::Words;
 
 use self::declared::FormatDeclaration;
 use self::entry::InputFile;
-pub use self::entry::{head, quote_as_recorded};
-use crate::formats::Format;
-use crate::formats::{images, sheets};
-use crate::layouts::{Layouts, reading};
-use crate::losses::{Loss, gaps};
-use crate::source::{SourceError, Sources, UnreadableFile, holds_data, is_data, read_error};
-use crate::spool;
-use crate::spool::SpoolFile;
-pub(super) use code_page::MisreadNames;
+use crate::format::Format;
+use crate::formats::images;
+use crate::housekeeping;
+use crate::layouts::reading;
+use crate::loss::Loss;
+use crate::losses::gaps;
+use crate::source::data_files::stem;
+use crate::source::{Sources, UnreadableFile, holds_data, is_data};
+use crate::source_error::{SourceError, read_error};
+use crate::spool::{self, SpoolFile};
+use crate::statements::Layouts;
+
+pub use self::entry::quote_as_recorded;
+pub use crate::source::data_files::head;
 pub use delimiters::{check_delimiter, follow_delimiter};
 pub(super) use headers::correct_reading;
-pub(super) use side_files::is_housekeeping;
 pub(super) use unsupported::{GENOMES, HEADLESS_IMAGE};
 
-mod archive;
-mod code_page;
-pub mod comments;
+pub(crate) mod archive;
 pub mod converted;
 pub mod declared;
 mod delimiters;
 mod discs;
-mod entry;
-pub mod full_text;
+pub(crate) mod entry;
 mod headers;
 pub mod known;
-mod office;
 pub mod parts;
+pub mod sheets;
 mod side_files;
+pub(crate) mod statistical;
 mod table_logs;
-mod tar;
+pub(crate) mod tar;
 mod unsupported;
 
 /// The files that count as data.
@@ -292,7 +293,7 @@ impl Intake<'_> {
                     && discs.is_accessory(entry)
             };
             let is_aside = |entry: &InputFile| {
-                side_files::by_name(&entry.name)
+                housekeeping::by_name(&entry.name)
                     || self.is_excluded(&entry.name)
                     || is_accessory(entry)
             };
@@ -332,7 +333,7 @@ impl Intake<'_> {
         let declared = declared::find(self.rules, &entry.name);
         let by_content =
             self.scope == Scope::ByContent || declared == Some(FormatDeclaration::Auto);
-        let is_named_as_data = !side_files::is_lock(&entry.name)
+        let is_named_as_data = !housekeeping::is_lock(&entry.name)
             && (is_data(&entry.path) || self.scope > Scope::Registered && holds_data(&entry.name));
         let entry = &entry.with_head()?;
         let head = entry.head()?;
@@ -373,7 +374,7 @@ impl Intake<'_> {
         if entry.content.is_some() {
             return Err(SourceError::Compressed { path: entry.path.display().to_string() });
         }
-        let stem = sheets::stem(&entry.name);
+        let stem = stem(&entry.name);
         if stem != entry.name && stored_path(&entry.path.with_extension("")).is_dir() {
             let en = "not released: the folder of the same name is read instead";
             let zh = "未发布：已读取与其同名的文件夹";
@@ -457,6 +458,15 @@ pub(super) fn released(path: &Path, format: Format) -> Result<Sources, SourceErr
     let mut sources = Sources::default();
     InputFile::new(path.to_owned(), name).add(Some(format), Scope::Exact, &mut sources)?;
     Ok(sources)
+}
+
+/// Lists the files of `inputs` that contain data without a container. Workbooks in folders are
+/// skipped.
+///
+/// # Errors
+/// The errors of `Discovery::new`, and a workbook that is named itself.
+pub fn discover_plain(inputs: &[PathBuf]) -> Result<Sources, SourceError> {
+    list(inputs, Scope::Registered)?.strict()
 }
 
 #[cfg(test)]

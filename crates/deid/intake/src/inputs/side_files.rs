@@ -2,18 +2,17 @@
 
 use std::path::Path;
 
-use medveil_dicom::exchange::INCOMPLETE_FOLDER;
 use medveil_documents::{Container, json_lines};
 use medveil_scratch::stored_path;
 use serde_json::Value;
 
-use super::entry::{HEAD, InputFile};
+use super::entry::InputFile;
+use super::{sheets, statistical};
+use crate::format::Format;
 use crate::formats::recognise::UnknownFile;
-use crate::formats::{Format, sheets, statistical, texts};
+use crate::formats::texts;
 use crate::source::bare;
-
-/// Folders of archivers, version control and unfinished transfers.
-const FOLDERS: [&str; 5] = ["__MACOSX", ".git", ".svn", "$RECYCLE.BIN", INCOMPLETE_FOLDER];
+use crate::source::data_files::HEAD;
 
 /// Extensions of documents, programs, settings and copies. Their lines may look like a table.
 const NO_DATA: &[&str] = &[
@@ -23,35 +22,9 @@ const NO_DATA: &[&str] = &[
     "yml",
 ];
 
-/// Whether the name is that of a side file, whatever its extension.
-pub(super) fn by_name(name: &str) -> bool {
-    is_lock(name) || name.split('/').any(|part| FOLDERS.contains(&part) || part.starts_with("._"))
-}
-
-/// Whether a system or Medveil itself has put the file beside the data, so that nobody misses it.
-pub(crate) fn is_housekeeping(path: &Path, name: &str) -> bool {
-    match name.rsplit('/').next().unwrap_or(name) {
-        INCOMPLETE_FOLDER => false,
-        ".DS_Store" | "Thumbs.db" | "desktop.ini" | "_SUCCESS" => true,
-        "receipt.json" | "schema.toml" | "delivery.toml" => true,
-        medveil_decisions::FILE_NAME => true,
-        "common-model.toml" | "coverage.toml" => true,
-        "report.html" | "report.json" | crate::own_files::BANDS => {
-            stored_path(&path.with_file_name("receipt.json")).exists()
-        }
-        _ => by_name(name),
-    }
-}
-
 /// Whether a file begins like the attributes that macOS stores as `._NAME`.
 pub(super) fn is_apple_double(head: &[u8]) -> bool {
     head.starts_with(b"\0\x05\x16\x07")
-}
-
-/// Whether it is a lock file, which spreadsheet programs put beside an open workbook.
-pub(super) fn is_lock(name: &str) -> bool {
-    let file = name.rsplit('/').next().unwrap_or(name);
-    file.starts_with("~$") || file.starts_with(".~lock.")
 }
 
 /// Whether the first bytes are all of a file, and say nothing.

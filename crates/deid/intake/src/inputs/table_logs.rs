@@ -7,8 +7,8 @@ use std::path::Path;
 use medveil_errors::Coded;
 
 use super::entry::InputFile;
-use crate::formats::recognise::ends_in;
-use crate::source::{SourceError, invalid, read_error};
+use crate::source::data_files::ends_in;
+use crate::source_error::{SourceError, invalid, read_error};
 
 #[derive(Debug, thiserror::Error, Coded)]
 #[error(

@@ -9,12 +9,12 @@ use crate::spool::SpoolFile;
 
 const BLOCK: usize = 512;
 
-pub(super) fn is_tar(head: &[u8]) -> bool {
+pub(crate) fn is_tar(head: &[u8]) -> bool {
     matches!(head.get(257..263), Some(b"ustar\0" | b"ustar "))
 }
 
 /// Passes each member to `each`, up to the first damage.
-pub(super) fn unpack(archive: &InputFile, mut each: impl FnMut(InputFile)) -> io::Result<()> {
+pub(crate) fn unpack(archive: &InputFile, mut each: impl FnMut(InputFile)) -> io::Result<()> {
     let mut file = BufReader::new(archive.open()?);
     let (damaged, mut header) = (DocumentError::Damaged("tar"), [0; BLOCK]);
     loop {

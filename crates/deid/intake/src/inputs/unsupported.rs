@@ -6,8 +6,9 @@ use std::io::Read;
 use medveil_words::Words;
 
 use super::entry::InputFile;
-use crate::formats::Format;
-use crate::source::{Source, SourceError, Sources, UnreadableFile};
+use crate::format::Format;
+use crate::source::{Source, Sources, UnreadableFile};
+use crate::source_error::SourceError;
 
 /// Formats with the bytes that they begin with.
 const TEXT_FORMATS: [(&str, &str); 6] = [

@@ -16,7 +16,7 @@ pub(crate) mod cut;
 pub mod hidden;
 pub mod names;
 pub(crate) mod reading;
-mod series;
+pub(crate) mod series;
 mod statement;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,55 +25,18 @@ use std::fmt;
 use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::study::{Prf, Study};
 use medveil_schema::{Schema, StatedLayout};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use self::series::{series, sheet_series};
 use crate::dictionary_entries::{has_confirmations, reads_file_name};
 use crate::packing::Packing;
 use crate::source::Sources;
+use crate::statements::{Layouts, RecordedInputs, Statement, StatementIndex};
 
 pub use self::statement::{LayoutEditor, LayoutPlace};
 
 /// The key of a run's [`RecordedInputs`], in the first file's part of a receipt's `utility`.
 pub const INPUTS_KEY: &str = "inputs";
-
-/// All statements about an input. The default has none, and reads what a workbook hides as well,
-/// as a list of withdrawals or names must be read.
-#[derive(Clone, Default)]
-pub struct Layouts {
-    /// Those of the dictionary, by file.
-    given: StatementIndex,
-    /// Those of earlier runs, by tag.
-    recorded: StatementIndex,
-    key: Option<Prf>,
-    /// Whether the recorded layouts apply. Recorded names always do.
-    recalls_layouts: bool,
-    /// Whether a sheet is read as a person sees it: without hidden rows and blank columns.
-    pub(crate) is_as_seen: bool,
-}
-
-/// What is stated about one file.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Statement {
-    /// The series whose other files follow the statement.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    series: Option<String>,
-    /// The table's path in a release, without its extension.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    name: Option<String>,
-    #[serde(default, skip_serializing_if = "StatedLayout::is_empty")]
-    layout: StatedLayout,
-}
-
-/// The statements that a run has followed, by the tags of their files.
-pub type RecordedInputs = BTreeMap<String, Statement>;
-
-#[derive(Clone, Default)]
-struct StatementIndex {
-    by_file: BTreeMap<String, Statement>,
-    /// The last file of each series, which is usually the latest.
-    by_series: BTreeMap<String, String>,
-}
 
 impl Layouts {
     /// The statements of a dictionary, for data that will leave.
@@ -225,7 +188,7 @@ fn series_for(file: &str, layout: &StatedLayout) -> String {
     if layout.sheet.is_some() { sheet_series(file) } else { series(file) }
 }
 
-fn key(study: &Study) -> Prf {
+pub(crate) fn key(study: &Study) -> Prf {
     study.prf(&["input-names"])
 }
 

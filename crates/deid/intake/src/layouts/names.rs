@@ -10,11 +10,12 @@ use medveil_errors::{Message, message};
 use medveil_platform::paths;
 use medveil_schema::{Schema, split_extension, table_name, without_pseudonym};
 
-use super::Statement;
 use super::series::{NameParts, years};
 use crate::dictionary_entries::reads_file_name;
 use crate::file_names::{could_identify, is_in_plan, is_number, telling_words};
-use crate::source::{Source, SourceError, Sources};
+use crate::source::{Source, Sources};
+use crate::source_error::SourceError;
+use crate::statements::Statement;
 
 /// A name that a source may get, and whether it was given for this very file.
 type Claim = (String, bool);

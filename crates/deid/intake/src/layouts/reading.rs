@@ -2,17 +2,18 @@
 
 use std::io::{self, Read};
 
-use medveil_deid_core::csv::dialect::{Dialect, Hints};
+use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::csv::encoding::{Encoding, TextReader, UTF8_MARK, replace_returns};
 use medveil_errors::{Message, message};
-use medveil_schema::{CellRange, Header, Inclusion, StatedLayout};
+use medveil_schema::{CellRange, StatedLayout};
 
 use super::cut::{RowFate, cut};
-use crate::formats::Format;
+use crate::format::Format;
 use crate::formats::documents::may_hide_text;
 use crate::inputs::{declared, quote_as_recorded};
 use crate::packing::Packing;
-use crate::source::{Source, SourceError, Sources, invalid, read_error};
+use crate::source::{Source, Sources};
+use crate::source_error::{SourceError, invalid, read_error};
 
 impl Sources {
     /// The layout of the file with this name. It is noted for the receipt.
@@ -44,28 +45,6 @@ pub(crate) fn apply(sources: &mut Sources) -> Result<(), SourceError> {
 /// Whether a source is delimited text, or a plain text that may be.
 pub(super) fn may_have_layout(source: &Source) -> bool {
     source.format == Format::Csv || source.format == Format::Text && source.container.is_none()
-}
-
-/// The `options` of a run, and what a layout states about the rest.
-pub(crate) fn hints(options: Hints, layout: &StatedLayout) -> Hints {
-    // An option about the header replaces the whole statement about it.
-    let header = layout.header.filter(|_| options.header.is_none());
-    let header_rows = match header {
-        Some(Header::Yes) => Some(1),
-        Some(Header::TwoRows) => Some(2),
-        Some(Header::No) | None => None,
-    };
-    // The rows above a range are blank, so the header is the first row that is not.
-    let skip_rows = layout.skip_rows.or(layout.range.as_ref().map(|_| 0));
-    Hints {
-        encoding: options.encoding.or_else(|| Encoding::from_label(layout.encoding.as_deref()?)),
-        delimiter: options.delimiter.or_else(|| u8::try_from(layout.delimiter?).ok()),
-        header: options.header.or(header.map(|header| header != Header::No)),
-        header_rows: options.header_rows.or(header_rows),
-        keeps_totals: options.keeps_totals || layout.totals == Some(Inclusion::Read),
-        skip_rows: options.skip_rows.or(skip_rows),
-        ..options
-    }
 }
 
 /// Refuses an encoding or a delimiter that no file can have.

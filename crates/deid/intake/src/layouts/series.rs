@@ -65,7 +65,7 @@ impl<'a> NameParts<'a> {
 }
 
 /// What the files of one table share from export to export.
-pub(super) fn series(file: &str) -> String {
+pub(crate) fn series(file: &str) -> String {
     let (stem, extension) = split_extension(file);
     let subjects = stem.split('/').map(|part| NameParts::new(part).subject.concat());
     let extension = crate::source::bare(extension);

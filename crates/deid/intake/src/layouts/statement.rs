@@ -8,12 +8,13 @@ use medveil_errors::{Message, message};
 use medveil_schema::{Schema, StatedLayout, Table, split_extension, table_name};
 
 use super::series::{series, sheet_series};
-use super::{Layouts, names, reading};
+use super::{names, reading};
 use crate::formats::documents::has_hidden_text;
-use crate::formats::sheets;
 use crate::inputs as intake;
+use crate::inputs::sheets;
 use crate::name_list::list;
 use crate::source::is_named_as_workbook;
+use crate::statements::Layouts;
 
 /// A dictionary, with the files and sheets of an input about which it can state something.
 #[derive(Clone, Debug, Default)]

@@ -10,9 +10,8 @@ use medveil_dicom::exchange::{Instance, directory_entries};
 use medveil_errors::message;
 use medveil_scratch::Content;
 
-use super::Loss;
-use super::names::NameSource;
 use crate::error::DatasetError;
+use crate::loss::{Loss, NameSource};
 use crate::source::{Source, Sources};
 
 impl Loss {

@@ -15,31 +15,13 @@ use medveil_schema::{Column, Schema, Table, ValueType};
 use medveil_scratch::stored_path;
 use memchr::memmem;
 
-use super::Loss;
 use crate::dictionary_entries::series;
 use crate::error::DatasetError;
-use crate::formats::{Format, cda};
+use crate::format::Format;
+use crate::formats::cda;
+use crate::loss::{Loss, NameSource};
 use crate::request::{Released, Request};
 use crate::source::{Source, Sources};
-
-/// Whose names a lost file would have given to the cleaner.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NameSource {
-    /// Nobody's: its columns or resources name no people.
-    None,
-    /// Nobody's: it is a text itself.
-    Note,
-    /// Anybody's, unless the dictionary describes the file.
-    Unknown,
-    /// Those of its own patients. Other messages and bundles name theirs.
-    Record,
-    /// That of one patient, whom the other images of its folder name too.
-    Image,
-    /// Those that the columns of its table have.
-    Part,
-    /// Nobody's: it holds pixels or a genome.
-    Bulk,
-}
 
 impl NameSource {
     pub(super) fn of(source: &Source) -> NameSource {

@@ -14,17 +14,20 @@ use medveil_hl7::{Fault, FileError};
 use medveil_schema::{Schema, Table};
 use medveil_scratch::Content;
 
-use super::names::{NameSource, is_needed};
-use super::{Loss, gaps};
+use super::gaps;
+use super::names::is_needed;
 use crate::dictionary_entries::series;
 use crate::discovery;
 use crate::error::{DatasetError, is_malformed};
-use crate::formats::Format;
+use crate::format::Format;
 use crate::formats::documents::has_hidden_text;
-use crate::formats::recognise::ends_in;
-use crate::layouts::{Layouts, reading};
+use crate::layouts::reading;
+use crate::loss::{Loss, NameSource};
 use crate::scanned::{Scanned, scan_checked};
-use crate::source::{Source, SourceError, Sources};
+use crate::source::data_files::ends_in;
+use crate::source::{Source, Sources};
+use crate::source_error::SourceError;
+use crate::statements::Layouts;
 
 /// Takes the losses that the listing has shown. `known` are the tables of the dictionary.
 pub fn take_listed(sources: &mut Sources, known: &[Table]) -> Vec<Loss> {
@@ -99,7 +102,7 @@ pub fn lost_images(
     let mut losses = Vec::new();
     for source in sources.iter().filter(|source| source.format == Format::Dicom) {
         losses.extend(in_images(source.images(), job)?);
-        let mut found = crate::source::discover_plain(&[folder.to_owned()])?;
+        let mut found = crate::inputs::discover_plain(&[folder.to_owned()])?;
         losses.extend(gaps::take(&mut found)?);
         for file in found.skipped {
             if ends_in(Path::new(&file), &[crate::inputs::HEADLESS_IMAGE]) {

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::fs::File;
+use std::io::{self, Read};
 use std::path::Path;
 
 use medveil_documents::Container;
 use medveil_platform::paths;
 use medveil_scratch::Content;
 
-use crate::formats::recognise::ends_in;
-use crate::formats::{Format, sheets};
-use crate::inputs as intake;
+use crate::format::Format;
+use crate::housekeeping;
 
 /// A name without the extension of the compression.
 pub fn bare(name: &str) -> &str {
@@ -50,7 +50,7 @@ fn is_cda(path: &Path) -> bool {
     let is_document = |head: Vec<u8>| Container::detect("", &head) == Some(Container::Cda);
     ends_in(path, &["xml"])
         && path.is_file()
-        && Content::open(path).and_then(intake::head).is_ok_and(is_document)
+        && Content::open(path).and_then(head).is_ok_and(is_document)
 }
 
 /// Opens the files of a table in parts, in order.
@@ -73,7 +73,7 @@ pub fn holds_data(name: &str) -> bool {
 pub fn has_packed_data<'a>(names: impl Iterator<Item = &'a str>) -> bool {
     let (packed, plain): (BTreeSet<&str>, BTreeSet<&str>) = names.partition(|name| is_packed(name));
     packed.into_iter().any(|name| {
-        let stem = sheets::stem(bare(name));
+        let stem = stem(bare(name));
         let is_unpacked = [format!("{stem}."), format!("{stem}/")].iter().any(|start| {
             plain.range(start.as_str()..).next().is_some_and(|next| next.starts_with(start))
         });
@@ -85,7 +85,7 @@ fn is_packed(name: &str) -> bool {
     let path = Path::new(name);
     let is_plain = is_data(path) || is_named_as_image(path);
     let is_container = holds_data(name) && !is_plain || ends_in(path, &OTHER_CONTAINERS);
-    is_container && !intake::is_housekeeping(path, name)
+    is_container && !housekeeping::is_housekeeping(path, name)
 }
 
 /// Whether the name is that of a plain data file. Other files of a folder are skipped and named in
@@ -97,4 +97,28 @@ pub fn is_data(path: &Path) -> bool {
 /// Whether the name is that of an image. Images with other names are known only by their content.
 pub fn is_named_as_image(path: &Path) -> bool {
     Format::ALL.iter().any(|format| format.is_folder() && ends_in(path, format.facts().endings))
+}
+
+pub(crate) fn ends_in(path: &Path, wanted: &[&str]) -> bool {
+    let ending = path.extension().map(|ending| ending.to_string_lossy().to_ascii_lowercase());
+    ending.is_some_and(|ending| wanted.contains(&ending.as_str()))
+}
+
+/// A path without its extension.
+pub(crate) fn stem(name: &str) -> &str {
+    let stem = name.rsplit_once('.').filter(|(_, extension)| !extension.contains('/'));
+    // The stem may become a folder, which must be neither empty nor `..`.
+    let is_safe =
+        |stem: &&str| stem.rsplit('/').next().is_some_and(|last| !matches!(last, "" | "." | ".."));
+    stem.map(|(stem, _)| stem).filter(is_safe).unwrap_or(name)
+}
+
+/// The number of bytes from which a format is recognised.
+pub(crate) const HEAD: usize = 64 << 10;
+
+/// The first bytes, which reveal the format.
+pub fn head(content: impl Read) -> io::Result<Vec<u8>> {
+    let mut head = Vec::with_capacity(HEAD);
+    content.take(HEAD as u64).read_to_end(&mut head)?;
+    Ok(head)
 }

@@ -1,7 +1,6 @@
 //! The inputs of a run.
 
-mod data_files;
-mod error;
+pub(crate) mod data_files;
 pub mod note_patient;
 
 use std::collections::BTreeMap;
@@ -15,31 +14,28 @@ use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::job::Job;
 use medveil_dicom::Image;
 use medveil_documents::Container;
-use medveil_platform::paths;
 use medveil_schema::variables::Shape;
-use medveil_schema::{Cells, StatedLayout};
+use medveil_schema::{Cells, Header, Inclusion, StatedLayout};
 use medveil_scratch::Content;
 use medveil_table::{
-    CachedCsv, Codec, ParquetDescription, ParquetPart, ParquetTable, StoredTable, TableError,
-    TableInput,
+    CachedCsv, Codec, ParquetPart, ParquetTable, StoredTable, TableError, TableInput,
 };
 use medveil_words::Words;
 
+use crate::code_page::MisreadNames;
 use crate::error::DatasetError;
-use crate::formats::Format;
-use crate::inputs as intake;
-use crate::inputs::Scope;
-use crate::layouts::hidden::Hidden;
-use crate::layouts::{Layouts, reading};
-use crate::losses::Loss;
+use crate::format::Format;
+use crate::hidden_parts::Hidden;
+use crate::housekeeping;
+use crate::loss::Loss;
 use crate::packing::Packing;
 use crate::skipped::Skipped;
+use crate::source_error::SourceError;
 use crate::spool::{NamedHandles, SpoolFile};
+use crate::statements::Layouts;
 
 pub use self::data_files::{bare, holds_data, is_named_as_workbook, names, parts};
 pub use self::data_files::{has_packed_data, is_data, is_named_as_image};
-pub use self::error::SourceError;
-pub use self::error::{invalid, read_error};
 
 /// One input: a file, or a table inside a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -273,7 +269,7 @@ impl Source {
     }
 
     pub fn hints(&self, hints: Hints) -> Hints {
-        let hints = reading::hints(hints, &self.layout);
+        let hints = stated_hints(hints, &self.layout);
         let encoding = match self.encoding {
             Some(Encoding::Utf8) => self.encoding,
             detected => hints.encoding.or(detected),
@@ -316,7 +312,7 @@ pub struct Sources {
     /// Why files were skipped although they may hold data, by name.
     pub explanations: Vec<(String, Words)>,
     /// Names in archives that are listed in the wrong code page.
-    pub misread_names: intake::MisreadNames,
+    pub misread_names: MisreadNames,
     /// The statements by which the files are read, and those that have applied, by file.
     pub layouts: Arc<Layouts>,
     pub stated: BTreeMap<String, StatedLayout>,
@@ -342,7 +338,7 @@ impl Sources {
 
     /// Leaves out the file at `path`, which the inputs call `name`.
     pub(super) fn skip(&mut self, path: &Path, name: String) {
-        if !intake::is_housekeeping(path, &name) {
+        if !housekeeping::is_housekeeping(path, &name) {
             self.skipped_parts.push(Skipped::whole_file(path.to_owned()));
         }
         self.skipped.push(name);
@@ -375,66 +371,25 @@ impl Sources {
     }
 }
 
-/// Lists the files of `inputs` that contain data without a container. Workbooks in folders are
-/// skipped.
-///
-/// # Errors
-/// The errors of `Discovery::new`, and a workbook that is named itself.
-pub fn discover_plain(inputs: &[PathBuf]) -> Result<Sources, SourceError> {
-    intake::list(inputs, Scope::Registered)?.strict()
-}
-
-/// A file of a release, byte for byte. `described` is its format in the receipt.
-pub fn released(path: &Path, described: &str) -> Result<Source, SourceError> {
-    let path = &*paths::literal(path);
-    if ParquetDescription::parse(described).by_value {
-        return released_by_value(path).map_err(|error| read_error(path, error));
-    }
-    let sources = match Format::described(described) {
-        // Their content need not show the format, and their extension may be any.
-        Some(format @ (Format::Text | Format::Hl7 | Format::FhirJson | Format::FhirNdjson)) => {
-            intake::released(path, format)?
-        }
-        _ => intake::list(&[path.to_owned()], Scope::Exact)?.strict()?,
+/// The `options` of a run, and what a layout states about the rest.
+pub(crate) fn stated_hints(options: Hints, layout: &StatedLayout) -> Hints {
+    // An option about the header replaces the whole statement about it.
+    let header = layout.header.filter(|_| options.header.is_none());
+    let header_rows = match header {
+        Some(Header::Yes) => Some(1),
+        Some(Header::TwoRows) => Some(2),
+        Some(Header::No) | None => None,
     };
-    single(path, sources.files).map(crate::image_layout::in_receipt_order)
-}
-
-/// A file of a release, read in the format of its source.
-pub fn released_like(path: &Path, source: &Source) -> Result<Source, SourceError> {
-    let path = &*paths::literal(path);
-    if source.parquet.is_some() || path.is_dir() {
-        return released_by_value(path).map_err(|error| read_error(path, error));
-    }
-    let sources = match source.format {
-        Format::Csv | Format::Parquet => {
-            intake::list(&[path.to_owned()], Scope::Exact)?.strict()?
-        }
-        format => intake::released(path, format)?,
-    };
-    Ok(Source { format: source.format, ..single(path, sources.files)? })
-}
-
-/// A released Parquet table: one file, or a folder of parts.
-fn released_by_value(path: &Path) -> std::io::Result<Source> {
-    let files = match path.is_dir() {
-        true => names(path)?.iter().map(|name| path.join(name)).collect(),
-        false => vec![path.to_owned()],
-    };
-    let parts = files.into_iter().map(|file| ParquetPart::new(move || File::open(&file)));
-    let table = ParquetTable::of_release(parts.collect())?;
-    let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let source = Source::new(path.into(), name, Format::Parquet, table.check().map_err(invalid)?);
-    Ok(Source { parquet: Some(table), ..source })
-}
-
-pub fn single(path: &Path, mut sources: Vec<Source>) -> Result<Source, SourceError> {
-    match sources.len() {
-        1 => Ok(sources.remove(0)),
-        _ => {
-            let tables = sources.iter().map(|source| source.path.display().to_string()).collect();
-            Err(SourceError::Several { path: path.display().to_string(), tables })
-        }
+    // The rows above a range are blank, so the header is the first row that is not.
+    let skip_rows = layout.skip_rows.or(layout.range.as_ref().map(|_| 0));
+    Hints {
+        encoding: options.encoding.or_else(|| Encoding::from_label(layout.encoding.as_deref()?)),
+        delimiter: options.delimiter.or_else(|| u8::try_from(layout.delimiter?).ok()),
+        header: options.header.or(header.map(|header| header != Header::No)),
+        header_rows: options.header_rows.or(header_rows),
+        keeps_totals: options.keeps_totals || layout.totals == Some(Inclusion::Read),
+        skip_rows: options.skip_rows.or(skip_rows),
+        ..options
     }
 }
 
@@ -442,6 +397,7 @@ pub fn single(path: &Path, mut sources: Vec<Source>) -> Result<Source, SourceErr
 mod tests {
     use super::*;
     use crate::discovery::only;
+    use crate::inputs::{self as intake, Scope, discover_plain};
 
     fn file(folder: &Path, name: &str, content: &[u8]) -> PathBuf {
         let path = folder.join(name);

@@ -19,7 +19,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::study::Study;
 use medveil_intake::error::DatasetError;
-use medveil_intake::own_files::{BANDS, FILE};
+use medveil_intake::housekeeping::{BANDS, FILE};
 use medveil_recoding::TraitOutcome;
 use medveil_report::{FileReport, Item, LocalRecoding, changed_analyses};
 use medveil_schema::variables::Notation;

@@ -9,7 +9,8 @@ use medveil_errors::{io_error, message};
 use medveil_intake::error::DatasetError;
 use medveil_intake::request::Request;
 use medveil_intake::side_file::{SideFile, resolved};
-use medveil_intake::stage::{Stage, StageError};
+use medveil_intake::stage::Stage;
+use medveil_intake::stage_error::StageError;
 use medveil_intake::temporary;
 
 /// A crosswalk's file, which only its owner can read. Nothing is left of it unless its stage

@@ -8,7 +8,7 @@ use medveil_deid_core::cell::{identity, is_missing};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::request::Request;
 use medveil_intake::source::Source;
 use medveil_intake::table_cells::read;

@@ -45,7 +45,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 use medveil_deid_core::relabel::Labeller;
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::place::Place;
 use medveil_intake::request::Request;
 use medveil_intake::source::{Source, content};
@@ -150,7 +150,7 @@ pub(super) struct SourceChanges {
     /// Notes for the steward, which are not published.
     pub(super) notes: Vec<Words>,
     /// Its files that cannot be read, if it has several.
-    pub(super) losses: Vec<medveil_intake::losses::Loss>,
+    pub(super) losses: Vec<medveil_intake::loss::Loss>,
 }
 
 impl SourceChanges {

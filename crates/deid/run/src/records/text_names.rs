@@ -15,7 +15,7 @@ use medveil_deid_core::plan::{Notes, PathPart, Plan};
 use medveil_deid_core::study::Study;
 use medveil_errors::{Coded, message};
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::source::{Source, Sources};
 use medveil_scratch::stored_path;
 

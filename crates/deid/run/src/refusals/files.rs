@@ -6,7 +6,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_errors::{message, phrase};
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::request::Request;
 use medveil_intake::source::{Source, Sources};
 use medveil_persons::loose;

@@ -10,13 +10,15 @@ use medveil_deid_core::study::{Prf, Suite};
 use medveil_errors::{Coded, Message, message, phrase};
 use medveil_intake::cluster;
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::{Format, folder_format, is_written_as};
+use medveil_intake::formats::{folder_format, is_written_as};
 use medveil_intake::receipt_path::is_inside;
-use medveil_intake::source::{Source, names, parts, released};
+use medveil_intake::released::released;
+use medveil_intake::source::{Source, names, parts};
 use medveil_platform::paths;
 use medveil_table::{Codec, IN_PARTS, Written, hash_parts};
 
 use super::Verification;
+use crate::prepare::described;
 
 /// Checks that every file of the receipt exists with the listed records, and that there are no
 /// other files.
@@ -45,7 +47,7 @@ pub(super) fn check_outputs(
     let known = |name: &str| {
         let folders = name.match_indices('/').map(|(end, _)| &name[..end]);
         folders.chain([name]).filter_map(|path| files.get(path)).any(|file| holds(file, name))
-            || matches!(name, "receipt.json" | "report.json" | medveil_intake::own_files::BANDS)
+            || matches!(name, "receipt.json" | "report.json" | medveil_intake::housekeeping::BANDS)
     };
     let extra = there.iter().filter(|name| !known(name));
     let extra = extra
@@ -124,15 +126,6 @@ fn unreadable(error: &Message) -> Vec<Message> {
 
 fn by_path(receipt: &Receipt) -> BTreeMap<&str, &FileReceipt> {
     receipt.files.iter().map(|file| (file.path.as_str(), file)).collect()
-}
-
-/// The source in the format of the receipt, where its content leaves a doubt.
-pub(crate) fn described(source: Source, file: &FileReceipt) -> Source {
-    let is_doubtful = |format: &Format| format.facts().is_doubtful;
-    let described = Format::described(&file.format)
-        .filter(|format| is_doubtful(format) && is_doubtful(&source.format));
-    let in_parts = file.format == IN_PARTS;
-    Source { format: described.unwrap_or(source.format), in_parts, ..source }
 }
 
 /// Records, bytes and root of a file that is read as the receipt describes it. The inner `Err`

@@ -31,7 +31,6 @@ use serde::{Serialize, Serializer};
 use self::files::check_outputs;
 use self::raw::AuthenticRelease;
 
-pub(crate) use self::files::described;
 pub(crate) use self::own_release::check_if_asked;
 pub use self::release::check_release;
 

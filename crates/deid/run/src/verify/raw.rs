@@ -15,7 +15,7 @@ use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_deid_core::study::Study;
 use medveil_errors::{Coded, Message, message, phrase};
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::losses::search;
 use medveil_intake::request::{Request, Settled};
 use medveil_intake::source::{Source, Sources};

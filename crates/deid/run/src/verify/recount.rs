@@ -4,7 +4,7 @@ use medveil_checker::{Proof, Recount};
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::rounding::RoundingSteps;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 
 /// The first rule or column of a file whose stated counts are false. `is_published` says whether
 /// they were rounded, as those of a receipt are.

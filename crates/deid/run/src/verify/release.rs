@@ -7,7 +7,7 @@ use medveil_decisions::Decisions;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::request::Request;
 use medveil_intake::source::Source;
 use medveil_intake::temporary::PrivateFolder;
@@ -110,7 +110,7 @@ impl FileCheck<'_> {
     /// The released file, read in the format of its source. `None` if it is missing or unreadable,
     /// which is reported.
     pub(super) fn released(&self) -> Option<Source> {
-        let released = medveil_intake::source::released_like(self.path, self.source).ok();
+        let released = medveil_intake::released::released_like(self.path, self.source).ok();
         if released.is_none() {
             self.contradict(if self.path.exists() { Fault::Form } else { Fault::MissingRecord });
         }

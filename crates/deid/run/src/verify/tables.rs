@@ -8,7 +8,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::order::RankSort;
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::packing::Packing;
 use medveil_intake::source::{Source, open};
 use medveil_intake::terms::FileTerms;

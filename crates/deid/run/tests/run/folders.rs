@@ -92,6 +92,7 @@ impl Extract {
             time: "",
             language: Language::En,
             settled: &BTreeMap::new(),
+            trial: None,
         };
         deidentify(&request, &self.path("out"), false, &runs::job(&AtomicBool::new(false)))
     }

@@ -31,6 +31,7 @@ fn a_table_with_too_many_columns_is_refused_and_leaves_nothing() {
         time: "",
         language: Language::En,
         settled: &BTreeMap::new(),
+        trial: None,
     };
     let outcome = deidentify(&request, &out, false, &runs::job(&AtomicBool::new(false)));
     let error = outcome.err().unwrap().to_string();

@@ -42,6 +42,7 @@ mod structure;
 mod study_record;
 mod times;
 mod together;
+mod trials;
 mod true_values;
 mod typed_times;
 mod variables;

@@ -139,7 +139,7 @@ fn patients_whom_a_subject_list_excludes_hide_nobody() {
     assert!(classes.len() > 1 && classes.values().all(|size| *size >= 5), "{classes:?}");
 }
 
-fn write_extract(folder: &Path, visits: usize) -> [PathBuf; 2] {
+pub(crate) fn write_extract(folder: &Path, visits: usize) -> [PathBuf; 2] {
     let patient = |n: usize| format!("P{n:06},{},{}-03-14\n", ["F", "M"][n % 2], 1950 + n % 41);
     let advice = "drink more water and rest ".repeat(9);
     let visit = |n: usize| {

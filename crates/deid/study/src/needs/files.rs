@@ -5,7 +5,7 @@
 use medveil_deid_core::needs::{Needs, RECORD_FORMATS, Selection};
 use medveil_deid_core::plan::Plan;
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::source::{Source, Sources};
 use medveil_words::Text;
 

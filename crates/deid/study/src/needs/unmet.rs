@@ -5,7 +5,7 @@ use medveil_deid_core::needs::{Fit, NamedItem, Needs, Obstacle, Precision, did_y
 use medveil_drafting::check::TableSamples;
 use medveil_errors::{Message, message, phrase};
 use medveil_intake::error::DatasetError;
-use medveil_intake::formats::Format;
+use medveil_intake::format::Format;
 use medveil_intake::request::Request;
 use medveil_intake::source::Source;
 use medveil_schema::{Column, Schema, Table};

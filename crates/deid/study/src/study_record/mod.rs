@@ -59,9 +59,9 @@ use medveil_drafting::input_tables::InputTables;
 use medveil_errors::{Message, phrase};
 use medveil_intake::error::DatasetError;
 use medveil_intake::key_file;
-use medveil_intake::layouts::RecordedInputs;
 use medveil_intake::request::{Request, RunOutcome};
 use medveil_intake::source::Source;
+use medveil_intake::statements::RecordedInputs;
 use medveil_schema::{Index, Schema, Table};
 use serde_json::{Value, json};
 

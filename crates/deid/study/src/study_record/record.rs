@@ -8,9 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid_core::delivery::Exports;
 use medveil_deid_core::identity::{Origin, Precedent};
 use medveil_drafting::source_dictionary::{headers, is_blank, updated};
-use medveil_intake::layouts::{self, RecordedInputs};
+use medveil_intake::layouts;
 use medveil_intake::request::Request;
 use medveil_intake::source::Source;
+use medveil_intake::statements::RecordedInputs;
 use medveil_schema::{Column, Table, match_headers, table_name};
 use serde::{Deserialize, Serialize};
 

@@ -9,9 +9,10 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_documents::cda::Cda;
-use medveil_intake::formats::{Format, cda};
+use medveil_intake::format::Format;
+use medveil_intake::formats::cda;
 use medveil_intake::receipt_path::is_inside;
-use medveil_intake::source::released;
+use medveil_intake::released::released;
 use medveil_recoding::register::{LabelColumn, Shown};
 use medveil_scratch::Content;
 

@@ -16,7 +16,7 @@ use super::{cells, values};
 use crate::block::{BlockOrigin, ColumnBlock, ColumnForms, TextRows};
 
 /// Encodes a batch. Given the key of its leaves, the block can be released.
-pub(super) fn encode(
+pub(crate) fn encode(
     batch: &NumberedBatch,
     leaf_key: Option<&Prf>,
     max_record: usize,
@@ -181,7 +181,7 @@ impl TextRows for BatchText {
     }
 }
 
-pub(super) fn next(
+pub(crate) fn next(
     batches: &mut BatchReader,
     job: &Job<'_>,
 ) -> Result<Option<NumberedBatch>, TableError> {
@@ -191,7 +191,7 @@ pub(super) fn next(
 
 /// The number of threads and of batches in flight. Batches have the same size on every machine, so
 /// little memory means fewer of them in flight.
-pub(super) fn width(job: &Job<'_>, cut: BatchSizes) -> Width {
+pub(crate) fn width(job: &Job<'_>, cut: BatchSizes) -> Width {
     // A batch is held as columns and as text, both before and after its actions.
     let cost = cut.batch_bytes.saturating_mul(6).max(1);
     let room = NonZeroUsize::new(job.memory / cost).unwrap_or(NonZeroUsize::MIN);

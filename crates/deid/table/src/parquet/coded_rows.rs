@@ -34,13 +34,13 @@ const ROOM: usize = 48 << 20;
 const ENTRY: usize = 48;
 
 /// Writes the cells of rows, on any thread.
-pub(super) struct RowEncoder {
+pub(crate) struct RowEncoder {
     schema: SchemaRef,
     dictionaries: Vec<Mutex<Dictionary>>,
 }
 
 /// Reads such rows.
-pub(super) struct RowDecoder {
+pub(crate) struct RowDecoder {
     schema: SchemaRef,
     /// For each column: the texts of its codes, and whether every text has a code.
     dictionaries: Vec<(ArrayRef, bool)>,
@@ -60,7 +60,7 @@ impl RowEncoder {
     }
 
     /// An encoder for rows that are read while others are still written. It gives no codes.
-    pub(super) fn without_dictionaries(schema: &SchemaRef) -> RowEncoder {
+    pub(crate) fn without_dictionaries(schema: &SchemaRef) -> RowEncoder {
         RowEncoder::with_room(schema, 0)
     }
 
@@ -101,7 +101,7 @@ impl RowEncoder {
     }
 
     /// The decoder for the rows that have been written so far.
-    pub(super) fn decoder(&self) -> RowDecoder {
+    pub(crate) fn decoder(&self) -> RowDecoder {
         let dictionaries = self.dictionaries.iter().map(|dictionary| {
             let dictionary = dictionary.lock().unwrap_or_else(PoisonError::into_inner);
             let texts: ArrayRef = Arc::new(StringArray::from_iter_values(&dictionary.texts));
@@ -138,7 +138,7 @@ fn write_inline(cell: Option<&[u8]>, out: &mut Vec<u8>) {
 impl RowDecoder {
     /// The records of some rows, for the Parquet writer. Columns of texts may come as dictionaries,
     /// which it takes for any type of text.
-    pub(super) fn decode(&self, mut rows: Vec<&[u8]>) -> Result<RecordBatch, ArrowError> {
+    pub(crate) fn decode(&self, mut rows: Vec<&[u8]>) -> Result<RecordBatch, ArrowError> {
         let (mut fields, mut arrays) = (Vec::new(), Vec::new());
         for (field, (texts, is_complete)) in self.schema.fields().iter().zip(&self.dictionaries) {
             let array = match is_complete {

@@ -20,7 +20,7 @@ use crate::record_bytes::{RecordBytes, Spellings};
 use crate::transformed::TransformedBlock;
 
 /// The released columns of a block.
-pub(super) struct TypedBlock<'a> {
+pub(crate) struct TypedBlock<'a> {
     schema: &'a SchemaRef,
     /// For each column: its distinct values, and the code of each row. Texts are plain ones.
     columns: Vec<(ArrayRef, Cow<'a, [u32]>)>,
@@ -34,7 +34,7 @@ impl<'a> TypedBlock<'a> {
     ///
     /// # Errors
     /// The first value that does not fit its type.
-    pub(super) fn new(
+    pub(crate) fn new(
         binding: &Binding,
         schema: &'a SchemaRef,
         source: &'a ColumnBlock,
@@ -70,7 +70,7 @@ impl<'a> TypedBlock<'a> {
     }
 
     /// The released records as [rows of codes](super::coded_rows).
-    pub(super) fn rows(&self, encoder: &RowEncoder) -> RecordBytes {
+    pub(crate) fn rows(&self, encoder: &RowEncoder) -> RecordBytes {
         let columns = self.columns.iter().enumerate().map(|(at, (values, codes))| {
             encoder.spell(at, values).with_codes(Cow::Borrowed(codes))
         });

@@ -66,7 +66,7 @@ enum SourceOrigin {
 
 impl ParquetSource {
     /// Opens a Parquet file, or the [`ParquetTable`] whose handle the file holds.
-    pub(super) fn open(file: File) -> Result<ParquetSource, TableError> {
+    pub(crate) fn open(file: File) -> Result<ParquetSource, TableError> {
         if let Some(table) = ParquetTable::behind(&file)? {
             let layout = table.layout()?;
             return Ok(ParquetSource {
@@ -100,7 +100,7 @@ impl ParquetSource {
     }
 
     /// The column names. Each must be present and distinct.
-    pub(super) fn names(&self) -> Result<Vec<String>, TableError> {
+    pub(crate) fn names(&self) -> Result<Vec<String>, TableError> {
         let names: Vec<String> =
             self.schema().fields().iter().map(|field| field.name().trim().to_owned()).collect();
         let mut seen = HashMap::with_capacity(names.len());
@@ -149,7 +149,7 @@ impl ParquetSource {
     }
 
     /// All records, with `rows` of them in a batch.
-    pub(super) fn batches(&self, rows: usize) -> Result<BatchReader, TableError> {
+    pub(crate) fn batches(&self, rows: usize) -> Result<BatchReader, TableError> {
         self.read(rows, None, None)
     }
 
@@ -198,20 +198,20 @@ impl ParquetSource {
 
 /// The sizes of batches and row groups. They depend on the file, not on the machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct BatchSizes {
+pub(crate) struct BatchSizes {
     /// The number of rows of a batch.
-    pub(super) batch_rows: usize,
+    pub(crate) batch_rows: usize,
     /// The approximate size of a batch as text, in bytes.
     pub(super) batch_bytes: usize,
     /// The number of rows of a row group in the output.
-    pub(super) group_rows: usize,
+    pub(crate) group_rows: usize,
 }
 
 /// Gives the next batch of a file, a folder or a table in memory.
 pub(super) type BatchSource = Box<dyn FnMut() -> Result<Option<RecordBatch>, TableError> + Send>;
 
 /// Reads the records of a file.
-pub(super) struct BatchReader {
+pub(crate) struct BatchReader {
     reader: BatchSource,
     /// The rest of a batch that was too large.
     rest: Option<RecordBatch>,
@@ -223,7 +223,7 @@ pub(super) struct BatchReader {
 }
 
 /// Records with their place in the file.
-pub(super) struct NumberedBatch {
+pub(crate) struct NumberedBatch {
     pub(super) records: RecordBatch,
     /// The number of the first record, from 0.
     pub(super) first: u64,
@@ -233,7 +233,7 @@ pub(super) struct NumberedBatch {
 
 impl BatchReader {
     /// Numbers the records from `first` on.
-    pub(super) fn counted_from(self, first: u64) -> BatchReader {
+    pub(crate) fn counted_from(self, first: u64) -> BatchReader {
         BatchReader { before: first, ..self }
     }
 
@@ -276,7 +276,7 @@ pub(super) fn columns_size(records: &RecordBatch) -> usize {
 }
 
 /// Writes a Parquet file.
-pub(super) struct ParquetSink<'a> {
+pub(crate) struct ParquetSink<'a> {
     writer: ArrowWriter<&'a mut (dyn Write + Send)>,
 }
 
@@ -296,7 +296,7 @@ impl<'a> ParquetSink<'a> {
     }
 
     /// Starts a file that is read once and thrown away, so that no encoding would repay its time.
-    pub(super) fn temporary(
+    pub(crate) fn temporary(
         output: &'a mut (dyn Write + Send),
         schema: &Schema,
         group_rows: usize,
@@ -320,12 +320,12 @@ impl<'a> ParquetSink<'a> {
     }
 
     /// Appends records.
-    pub(super) fn write(&mut self, records: &RecordBatch) -> Result<(), TableError> {
+    pub(crate) fn write(&mut self, records: &RecordBatch) -> Result<(), TableError> {
         self.writer.write(records).map_err(write_error)
     }
 
     /// Writes the footer, and returns the length of the file.
-    pub(super) fn finish(mut self) -> Result<u64, TableError> {
+    pub(crate) fn finish(mut self) -> Result<u64, TableError> {
         self.writer.finish().map_err(write_error)?;
         let bytes = self.writer.bytes_written() as u64;
         self.writer.inner_mut().flush().map_err(|error| TableError::new(Trouble::Write(error)))?;

@@ -24,7 +24,7 @@ impl<'a> ParquetHead<'a> {
     }
 
     /// The size of the first records decides that of batches.
-    pub(super) fn batch_sizes(&self) -> Result<BatchSizes, TableError> {
+    pub(crate) fn batch_sizes(&self) -> Result<BatchSizes, TableError> {
         let record_size = match self.source.head_cache().get() {
             Some(head) => head.record_size,
             None => self.read(|_| ())?,

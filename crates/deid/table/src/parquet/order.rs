@@ -113,6 +113,6 @@ fn batches(
     }
 }
 
-pub(super) fn lost<E>(_: E) -> TableError {
+pub(crate) fn lost<E>(_: E) -> TableError {
     TableError::new(Trouble::Parquet(phrase!("its records cannot be reordered", "无法重排记录")))
 }

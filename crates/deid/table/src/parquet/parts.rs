@@ -50,7 +50,7 @@ pub fn hash_parts(
 }
 
 /// Passes the leaves of a file's records to `each`, in order.
-pub(super) fn leaves(
+pub(crate) fn leaves(
     source: &ParquetSource,
     key: &Prf,
     job: &Job<'_>,
@@ -73,7 +73,7 @@ pub(super) fn leaves(
     )
 }
 
-pub(super) fn other_columns() -> TableError {
+pub(crate) fn other_columns() -> TableError {
     TableError::new(Trouble::Parquet(phrase!(
         "its parts have different columns",
         "各分片的列不一致"

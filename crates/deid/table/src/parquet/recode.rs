@@ -66,7 +66,7 @@ fn plays_a_part(places: &RoleIndices, column: usize) -> bool {
     parts.copied().any(|part| part == column)
 }
 
-pub(super) fn released_schema(input: &SchemaRef, places: &RoleIndices) -> SchemaRef {
+pub(crate) fn released_schema(input: &SchemaRef, places: &RoleIndices) -> SchemaRef {
     let field = |(c, field): (usize, &Arc<Field>)| match places.quasi_identifiers.contains(&c) {
         true => Field::new(field.name(), DataType::Utf8, false),
         false => Field::new(field.name(), field.data_type().clone(), field.is_nullable()),

@@ -79,7 +79,7 @@ impl ParquetTable {
     }
 
     /// The table whose handle a file holds.
-    pub(super) fn behind(file: &File) -> io::Result<Option<ParquetTable>> {
+    pub(crate) fn behind(file: &File) -> io::Result<Option<ParquetTable>> {
         Ok(Handle::target(file)?.map(ParquetTable))
     }
 

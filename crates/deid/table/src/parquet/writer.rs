@@ -107,7 +107,7 @@ pub(crate) fn order_of_release(source: &ParquetSource, terms: &Terms<'_>) -> Ord
 
 /// The order of a table that is read by value. It depends on the column names too, so that two
 /// selections of columns cannot be joined by row number.
-pub(super) fn order(keys: &FileKeys, schema: &SchemaRef, records: u64) -> Order {
+pub(crate) fn order(keys: &FileKeys, schema: &SchemaRef, records: u64) -> Order {
     let digest = Sha256::new_with_prefix(records.to_be_bytes()).chain_update(header(schema));
     let digest = digest.finalize();
     Order::new(&keys.noise, u64::from_be_bytes(std::array::from_fn(|at| digest[at])))

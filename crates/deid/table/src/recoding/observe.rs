@@ -24,11 +24,11 @@ use crate::block::{ColumnBlock, ReadExtent};
 use crate::execute::{BlockSelection, transform};
 use crate::fingerprints::{ids, people};
 use crate::generalise::protected;
+use crate::grain::Grain;
 use crate::input::TableInput;
 use crate::pass::BoundTable;
 use crate::recoding::first_days::{add_first_days, with_bound};
 use crate::shared_facts::{SharedFacts, Terms, left_out};
-use crate::summary::Grain;
 
 /// Collects what the rules release in the quasi-identifiers, for local recoding.
 ///

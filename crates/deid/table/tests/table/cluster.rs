@@ -93,7 +93,7 @@ fn the_driver_reads_the_cells_of_all_partitions_in_order() {
     let mut read = |block: &dyn Cells| {
         ids.extend((0..block.rows()).map(|row| block.text(row, 0).to_owned()));
     };
-    with_job(1, 64 << 20, |job| cluster.cells(file(patients(0..10)), &mut read, job).unwrap());
+    with_job(1, 64 << 20, |job| cluster.cells(&mut read, job).unwrap());
     assert_eq!(ids, Vec::from_iter((0..100).map(|number| format!("P{number:06}"))));
 }
 

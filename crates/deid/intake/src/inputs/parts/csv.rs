@@ -14,10 +14,12 @@ use medveil_table::Codec;
 
 use super::label;
 use super::names::PartPath;
-use crate::formats::{Format, MAX_RECORD};
+use crate::format::Format;
+use crate::formats::MAX_RECORD;
 use crate::inputs::Scope;
 use crate::inputs::entry::InputFile;
-use crate::source::{Source, Sources, invalid};
+use crate::source::{Source, Sources};
+use crate::source_error::invalid;
 
 struct JoinedCsv {
     output: Spool,

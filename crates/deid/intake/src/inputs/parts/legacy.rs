@@ -10,9 +10,10 @@ use medveil_scratch::{Content, Spool};
 use medveil_table::merge_partitions;
 use percent_encoding::percent_decode_str;
 
-use crate::formats::Format;
+use crate::format::Format;
 use crate::inputs::entry::InputFile;
-use crate::source::{Source, SourceError, invalid, read_error};
+use crate::source::Source;
+use crate::source_error::{SourceError, invalid, read_error};
 use crate::spool::SpoolFile;
 
 /// The value that stands for null.

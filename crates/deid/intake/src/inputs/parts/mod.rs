@@ -13,15 +13,18 @@ use medveil_errors::{Message, message, phrase};
 use medveil_report::Warning;
 use medveil_table::ParquetTable;
 
-pub(super) use self::complete::is_marker;
 use self::names::PartPath;
 use super::declared;
 use super::entry::InputFile;
-use crate::formats::Format;
-use crate::layouts::{Layouts, reading};
-use crate::losses::Loss;
-use crate::source::{Source, SourceError, invalid, read_error};
+use crate::format::Format;
+use crate::loss::Loss;
+use crate::source::Source;
+use crate::source::stated_hints;
+use crate::source_error::{SourceError, invalid, read_error};
 use crate::spool::SpoolFile;
+use crate::statements::Layouts;
+
+pub(super) use self::complete::is_marker;
 
 mod complete;
 mod csv;
@@ -104,7 +107,7 @@ impl PartFolder {
     }
 
     fn of_csv(&self, layouts: &Layouts) -> io::Result<Source> {
-        let hints = reading::hints(declared::reading().0, &layouts.layout(&self.name));
+        let hints = stated_hints(declared::reading().0, &layouts.layout(&self.name));
         let (file, delimiter) = csv::join(&self.parts, hints)?;
         let size = file.size()?;
         Ok(Source {

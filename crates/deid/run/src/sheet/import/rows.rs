@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::input::List;
 use medveil_errors::{Coded, message};
-use medveil_intake::inputs::comments;
+use medveil_intake::comments;
 use medveil_schema::header_key;
 use medveil_scratch::Spooled;
 

@@ -29,13 +29,13 @@ use super::release::ReleaseCommand;
 use super::{PartitionAnswers, Spread, decode, encode, incomplete, schema, shards};
 use crate::bind::Binding;
 use crate::gather::{WantedFacts, gather, sample_visits};
+use crate::grain::Grain;
 use crate::parquet::file::ParquetSource;
 use crate::parquet::look::ParquetHead;
 use crate::pass::BoundTable;
 use crate::recoding::observe::observe;
 use crate::search::survey_release;
 use crate::shared_facts::{PortableFacts, SharedFacts, TableContext, Terms};
-use crate::summary::Grain;
 use crate::survey::{Survey, SurveyPart};
 use crate::{column_kinds, generalise, linking};
 

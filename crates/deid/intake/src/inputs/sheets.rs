@@ -9,13 +9,16 @@ use medveil_scratch::Content;
 use medveil_sheets::{Area, Sheet, SpooledTable, Workbook};
 use medveil_table::Codec;
 
-use super::Format;
-use crate::inputs::{comments, head};
+use crate::comments;
+use crate::format::Format;
+use crate::inputs::head;
 use crate::layouts::cut::{RowFate, cut};
 use crate::layouts::hidden::is_read;
 use crate::packing::Packing;
 use crate::skipped::{Part, Skipped};
-use crate::source::{Source, SourceError, Sources, read_error};
+use crate::source::data_files::stem;
+use crate::source::{Source, Sources};
+use crate::source_error::{SourceError, read_error};
 use crate::spool::SpoolFile;
 
 /// Adds the tables of the workbook at `path`, which the inputs call `name`: all of them, or only
@@ -212,15 +215,6 @@ pub fn keep_types(source: &mut Source, job: &Job<'_>) {
         let typed = source.typed_columns.iter().filter_map(|at| names.get(*at));
         source.typed_names = typed.cloned().collect();
     }
-}
-
-/// A path without its extension.
-pub(crate) fn stem(name: &str) -> &str {
-    let stem = name.rsplit_once('.').filter(|(_, extension)| !extension.contains('/'));
-    // The stem may become a folder, which must be neither empty nor `..`.
-    let is_safe =
-        |stem: &&str| stem.rsplit('/').next().is_some_and(|last| !matches!(last, "" | "." | ".."));
-    stem.map(|(stem, _)| stem).filter(is_safe).unwrap_or(name)
 }
 
 /// Whether a file is a workbook.

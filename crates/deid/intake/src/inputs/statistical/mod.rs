@@ -10,8 +10,10 @@ use std::path::Path;
 use medveil_errors::Coded;
 use medveil_scratch::Content;
 
-use super::sheets::{file_name, stem};
-use crate::source::{Source, invalid};
+use super::sheets::file_name;
+use crate::source::Source;
+use crate::source::data_files::stem;
+use crate::source_error::invalid;
 
 mod sas;
 mod spss;

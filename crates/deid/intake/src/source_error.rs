@@ -7,7 +7,7 @@ use medveil_errors::Coded;
 use medveil_scratch::in_temporary_folder;
 use medveil_sheets::{Fault, SheetError};
 
-use crate::formats::READABLE;
+use crate::format::READABLE;
 use crate::packing::UnpackError;
 
 /// The reasons why the inputs cannot be used.

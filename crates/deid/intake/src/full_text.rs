@@ -17,14 +17,17 @@ use medveil_sheets::Workbook;
 use medveil_table::ParquetTable;
 use memchr::memmem;
 
-use super::archive::{self, UnpackBudget};
-use super::entry::InputFile;
-use super::{MisreadNames, office, readable, tar};
+use super::office;
+use crate::code_page::MisreadNames;
 use crate::discovery::Discovery;
 use crate::error::DatasetError;
-use crate::formats::{Format, sheets, statistical};
+use crate::format::Format;
+use crate::inputs::archive::{self, UnpackBudget};
+use crate::inputs::entry::InputFile;
+use crate::inputs::{readable, sheets, statistical, tar};
 use crate::packing::Packing;
-use crate::source::{Source, read_error};
+use crate::source::Source;
+use crate::source_error::read_error;
 use crate::spool::{self, SpoolFile};
 
 /// The most containers around a file.
@@ -121,7 +124,7 @@ impl FullTextReader<'_> {
         if depth > MAX_DEPTH {
             return Err(DocumentError::TooMany(MAX_DEPTH, "levels of nesting").into());
         }
-        let head = super::head(entry.open()?)?;
+        let head = crate::inputs::head(entry.open()?)?;
         let compression = Packing::of_head(&head);
         if compression != Packing::Plain {
             let content = SpoolFile::new(compression.unpack(entry.open()?).map_err(io_error)?);

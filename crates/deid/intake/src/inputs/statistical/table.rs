@@ -11,9 +11,10 @@ use medveil_deid_core::csv::encoding::Encoding;
 use medveil_scratch::Spool;
 
 use super::{ReadFault, damaged};
-use crate::formats::Format;
+use crate::format::Format;
 use crate::packing::{ANY, RATIO};
-use crate::source::{Source, invalid};
+use crate::source::Source;
+use crate::source_error::invalid;
 use crate::spool::SpoolFile;
 
 /// A column. Its texts are in the encoding of the file.
