@@ -1,7 +1,7 @@
 //! Extract-wide context that a run collects before and while it transforms cells.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use medveil_errors::Message;
 use medveil_schema::{Index, Schema};
@@ -34,6 +34,8 @@ pub struct Extract {
     /// By file.
     notices: Mutex<BTreeMap<String, FirstRecords>>,
     text_issues: Mutex<TextIssues>,
+    /// Every table asks for them, and finding them takes all columns of all tables.
+    common_days: OnceLock<BTreeSet<i32>>,
 }
 
 /// What a study's earlier releases tell of a table.
@@ -85,7 +87,16 @@ impl Extract {
     /// Adds the facts from all rows. Without them, each record is judged alone.
     #[must_use]
     pub fn with_index(self, index: Index) -> Extract {
-        Extract { index, ..self }
+        Extract { index, common_days: OnceLock::new(), ..self }
+    }
+
+    /// The numbers of the days that many patients share in any column.
+    pub(crate) fn common_days(&self) -> &BTreeSet<i32> {
+        self.common_days.get_or_init(|| {
+            let columns = self.schema.tables().iter().flat_map(|table| &table.columns);
+            let days = columns.flat_map(|column| self.index.common_dates(column));
+            days.map(|day| day.day_number()).collect()
+        })
     }
 
     pub fn into_index(self) -> Index {

@@ -69,12 +69,13 @@ impl CellScreen {
             rule.is_some_and(|rule| matches!(rule.matcher, Match::Column(_)) && !rule.infers())
         };
         let generalises = plan.privacy.as_ref().is_some_and(|own| own.asks() && own.searches());
+        let kept = Vec::from_iter(Kind::ALL.iter().copied().filter(is_kept));
         // The action on ages tells which of them may stay.
-        let is_hidden = |kind: &Kind| generalises || *kind != Kind::Age && !is_kept(kind);
+        let is_hidden = |kind: &Kind| generalises || *kind != Kind::Age && !kept.contains(kind);
         CellScreen {
             answers: DemographicAnswers::new(&model.table, model.extract.schema()),
             hidden_answers: Kind::ALL.iter().copied().filter(is_hidden).collect(),
-            kept: Kind::ALL.iter().copied().filter(is_kept).collect(),
+            kept,
             actions: [Kind::Age, Kind::FreeText].into_iter().filter_map(prepared).collect(),
             named: columns.iter().map(is_named).collect(),
             harmless: (0..CACHE).map(|_| AtomicU64::new(0)).collect(),

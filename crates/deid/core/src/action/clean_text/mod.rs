@@ -485,10 +485,8 @@ impl TextCleaner {
 
 /// `None` in a node's run, whose auditor cannot tell a rare day without the other notes.
 fn withheld_days(extract: &Extract) -> Option<BTreeSet<i32>> {
-    let columns = extract.schema().tables().iter().flat_map(|table| &table.columns);
-    let days = columns.flat_map(|column| extract.index().common_dates(column));
     let is_whole = !extract.index().identifiers().is_for_selected_records();
-    is_whole.then(|| days.map(|day| day.day_number()).collect())
+    is_whole.then(|| extract.common_days().clone())
 }
 
 fn is_name(kind: Kind) -> bool {
