@@ -6,7 +6,7 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `request`, `terms`, `error` | what a run is asked to do; the settings for one file; why it stops |
+//! | `request`, `terms`, `error` | what a run is asked; the settings for one file; why it stops |
 //! | `inputs`, `packing`, `spool` | find and unpack the inputs; keep what was extracted from them |
 //! | `housekeeping`, `code_page` | files that are no data; misread names in archives |
 //! | `full_text`, `office`, `comments` | all text of any file, for a search |

@@ -13,7 +13,7 @@ use medveil_treatment::labels::VisitPart;
 
 use super::spill::SpilledRecords;
 
-/// The quasi-identifiers of every record of a table, for [`LocalRecoding`](super::outcome::LocalRecoding).
+/// The quasi-identifiers of every record of a table, for [`LocalRecoding`](crate::LocalRecoding).
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
 pub struct Observations {
     pub file: String,

@@ -24,7 +24,7 @@ pub(crate) fn bind(
     let is_unchecked =
         |column: &BoundColumn| matches!(column.fate, Fate::Keep) && !is_watched(column);
     if confirmed_table(terms).is_some() && binding.columns.iter().any(is_unchecked) {
-        for (column, found) in binding.columns.iter_mut().zip(head.detect()?) {
+        for (column, found) in binding.columns.iter_mut().zip(head.detect_first()?) {
             column.finding.also_contains = found.also_contains;
         }
     }
@@ -71,7 +71,7 @@ pub(crate) fn findings(
         let entries = headers.iter().map(|name| table.position(name).map(|at| &table.columns[at]));
         return Ok(headers.iter().zip(entries).map(|(name, entry)| stated(name, entry)).collect());
     }
-    let mut findings = head.detect()?;
+    let mut findings = head.detect_first()?;
     terms.keys.use_known_kinds(&mut findings);
     Ok(findings)
 }

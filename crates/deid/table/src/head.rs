@@ -10,7 +10,7 @@ pub(crate) trait TableHead {
     fn headers(&self) -> Result<Vec<String>, TableError>;
 
     /// Detects the kinds of the columns.
-    fn detect(&self) -> Result<Vec<ColumnFinding>, TableError>;
+    fn detect_first(&self) -> Result<Vec<ColumnFinding>, TableError>;
 
     /// The column that seems to name the patients.
     fn subject(&self) -> Result<Option<usize>, TableError>;

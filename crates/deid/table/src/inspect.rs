@@ -37,7 +37,7 @@ pub fn names(input: TableInput<'_>, job: &Job<'_>) -> Result<Vec<String>, TableE
 
 /// Detects the kinds of the columns from the first records.
 pub fn kinds(input: TableInput<'_>, job: &Job<'_>) -> Result<Vec<ColumnFinding>, TableError> {
-    TableReader::open_head(input, job)?.with_head(job, |head| head.detect())
+    TableReader::open_head(input, job)?.with_head(job, |head| head.detect_first())
 }
 
 /// Describes how the table is written, and detects the kinds of its columns from all records.

@@ -1,6 +1,6 @@
 //! One file among the inputs: its container, its format and its sources.
 
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::csv::encoding::Encoding;

@@ -127,7 +127,7 @@ mod tests {
 
     #[test]
     fn a_parquet_list_keeps_its_cells_apart() {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/intake/staff.parquet");
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/inputs/staff.parquet");
         let list = open_known_list(&path).unwrap();
         assert_eq!(list.text(), "\"Bell, Winter\",\"6175550100\"\n\"name\",\"phone\"\n");
         assert!(!list.known().is_empty());

@@ -30,7 +30,7 @@ const PACKED: [&str; 3] = ["gz", "zst", "zstd"];
 const OTHER_CONTAINERS: [&str; 6] = ["zip", "sas7bdat", "xpt", "sav", "zsav", "dta"];
 
 /// The names of all files in a folder that may contain data. Only XML is judged by its content.
-pub fn names(folder: &Path) -> std::io::Result<Vec<String>> {
+pub fn names(folder: &Path) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
@@ -54,7 +54,7 @@ fn is_cda(path: &Path) -> bool {
 }
 
 /// Opens the files of a table in parts, in order.
-pub fn parts(folder: &Path) -> std::io::Result<impl Iterator<Item = std::io::Result<File>>> {
+pub fn parts(folder: &Path) -> io::Result<impl Iterator<Item = io::Result<File>>> {
     Ok(names(folder)?.into_iter().map(move |name| File::open(folder.join(name))))
 }
 

@@ -1,7 +1,8 @@
 //! Releases notes, and reads them for the checker.
 //!
-//! The first rule for `free-text` decides about a note. Its patient comes from the plan's `[notes]`,
-//! or from the other files of the run. Only then can its dates move with those of the tables.
+//! The first rule for `free-text` decides about a note. Its patient comes from the plan's
+//! `[notes]`, or from the other files of the run. Only then can its dates move with those of the
+//! tables.
 
 use std::sync::Arc;
 

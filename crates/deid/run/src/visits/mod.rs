@@ -1,7 +1,7 @@
 //! Brings the visits of FHIR, HL7 v2, CDA and DICOM into the local recoding of a run.
 //!
-//! Their [flattened](medveil_study::flattened) rows are `observed` as further tables. The `labels` that
-//! these get answer the formats while they write.
+//! Their [flattened](medveil_study::flattened) rows are `observed` as further tables. The
+//! `labels` that these get answer the formats while they write.
 
 mod labels;
 mod observed;

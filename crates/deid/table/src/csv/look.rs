@@ -132,7 +132,7 @@ impl<R: Read> TableHead for OpenCsv<R> {
         Ok(self.names.clone())
     }
 
-    fn detect(&self) -> Result<Vec<ColumnFinding>, TableError> {
+    fn detect_first(&self) -> Result<Vec<ColumnFinding>, TableError> {
         detect_columns(self)
     }
 

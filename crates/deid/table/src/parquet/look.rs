@@ -59,12 +59,12 @@ impl TableHead for ParquetHead<'_> {
         self.source.names()
     }
 
-    fn detect(&self) -> Result<Vec<ColumnFinding>, TableError> {
+    fn detect_first(&self) -> Result<Vec<ColumnFinding>, TableError> {
         Ok(memoised(Some(self.source.head_cache()), || self.examine())?.columns)
     }
 
     fn subject(&self) -> Result<Option<usize>, TableError> {
-        Ok(find_subject(&self.detect()?))
+        Ok(find_subject(&self.detect_first()?))
     }
 
     fn rounded(&mut self) -> Result<Vec<usize>, TableError> {

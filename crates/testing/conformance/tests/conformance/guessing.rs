@@ -41,6 +41,7 @@ const GUESSERS: &str = "drafting Inference with_proposed_roles for_header StayEn
 const COMPLETES: &str = "completes older or absent dictionaries";
 const NO_MODEL: &str = "serves plans, queries and formats that have no dictionary";
 const BINDS: &str = "detects kinds for drafts, and warns of kept identifiers";
+const SCANS: &str = "scans a table before it has a dictionary";
 const SCREENS: &str = "screens the item that a cell names, which can only withhold more";
 
 /// Each file that may name some guessers, with the reason.
@@ -60,12 +61,16 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ("deid/table/src/watch.rs", "names_values holds_values", "warns of identifiers in cells"),
     ("deid/table/src/column_kinds.rs", "detect_first", BINDS),
     ("deid/table/src/lib.rs", "subject_of", "exports it for the files of this list"),
+    ("deid/table/src/head.rs", "detect_first", "declares it for the formats"),
+    ("deid/table/src/inspect.rs", "TableScanner detect_first", SCANS),
+    ("deid/table/src/reader.rs", "TableScanner", SCANS),
+    ("deid/table/src/parquet/batch.rs", "TableScanner", SCANS),
     ("deid/table/src/sample.rs", "TableScanner", "tries a rule on a few values"),
     ("deid/treatment/src/lib.rs", "subject_of find_subject", "exports them"),
     ("deid/treatment/src/table.rs", "subject_of find_subject", NO_MODEL),
     ("deid/checker/src/labels/row.rs", "for_header", NO_MODEL),
     ("deid/table/src/bind.rs", "for_header", NO_MODEL),
-    ("deid/table/src/recoding/observe.rs", "for_header", NO_MODEL),
+    ("deid/recoding/src/observe.rs", "for_header", NO_MODEL),
     ("deid/run/src/identity/tables.rs", "subject_of for_header", NO_MODEL),
     (
         "deid/study/src/study_record/plain_keys.rs",

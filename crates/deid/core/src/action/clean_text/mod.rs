@@ -498,7 +498,8 @@ fn is_name(kind: Kind) -> bool {
 fn known(told: &[(Kind, String)]) -> Arc<Known> {
     type Told = Vec<(Kind, String)>;
     thread_local! {
-        static LAST: RefCell<(Told, Arc<Known>, Spellings)> = RefCell::new((Vec::new(), Arc::new(Known::new([])), Spellings::default()));
+        static LAST: RefCell<(Told, Arc<Known>, Spellings)> =
+            RefCell::new((Vec::new(), Arc::new(Known::new([])), Spellings::default()));
     }
     LAST.with_borrow_mut(|(names, known, spellings)| {
         if names.as_slice() != told {
