@@ -4,7 +4,6 @@ use std::borrow::Cow;
 
 use medveil_identifiers::cell;
 
-
 /// A block of rows as text.
 pub trait Cells {
     /// The number of rows.
