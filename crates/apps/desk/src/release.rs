@@ -98,6 +98,12 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
         (steps(look, work, "/release"))
         h1 { (title) }
         p .lead { bdi { (purpose::title(look, &run.plan)) } }
+        @if visitor.parameters.contains_key(INPUT) {
+            p .notice role="alert" { (look.say(
+                "An input file has changed, so no release was made. Check the new figures.",
+                "输入文件已改变，因此未生成发布包。请核对新的数据。"
+            )) }
+        }
         @if visitor.parameters.contains_key("changed") {
             p .notice role="alert" { (look.say(
                 "The study's saved settings or another tab changed your settings. Check them.",
@@ -191,9 +197,13 @@ fn key_advice(look: &Look) -> &'static str {
     )
 }
 
+/// The field with the stamp of the input files whose figures the page shows.
+const INPUT: &str = "input";
+
 fn fields(look: &Look, work: &Work, run: &Run) -> Html {
     html! {
         (form::revision(run.revision))
+        input type="hidden" name=(INPUT) value=(run.scope.stamp);
         (naming::fields(look, &run.draft))
         details .more {
             summary { (look.say("Key and earlier releases", "密钥与既往发布包")) }
@@ -269,7 +279,13 @@ async fn create(
             || run.language != visitor.language
             || !run.draft.key.exists()
     });
+    // The steward approves the figures on the page, and those were of one state of the files.
+    let is_unseen =
+        |run: &Run| fields.find(INPUT).is_some_and(|seen| seen != run.scope.stamp.to_string());
     match visitor.run(&work).await? {
+        Some(run) if is_unseen(&run) => {
+            return Ok(work.redirect(&format!("/release?{INPUT}=changed")));
+        }
         Some(run) if confirmed.as_ref() == Some(&*run.draft) => {
             run.approve(&visitor.desk.0.studies, fields.get(withdrawals::CONFIRMATION));
         }

@@ -419,6 +419,18 @@ test("a draft has no download, and a changed input or plan discards the release"
     await change();
     assert.deepEqual(await statuses(), [404, 404, 404]);
   }
+
+  // A form releases only the files whose figures its page has shown.
+  const form = async () => {
+    const input = await value("/data/1/release", "input");
+    return { study: "s", key: `${folder}/study.key`, input };
+  };
+  const outdated = await form();
+  append();
+  assert.match(await (await ask("/data/1/release", outdated)).text(), /input file has changed/);
+  assert.deepEqual(await statuses(), [404, 404, 404]);
+  await ask("/data/1/release", await form());
+  assert.deepEqual(await statuses(), [200, 200, 200]);
 });
 
 test("a desk without a node registers a fingerprint, once", async (t) => {
