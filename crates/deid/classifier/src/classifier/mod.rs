@@ -6,7 +6,8 @@
 //! ```
 //!
 //! Each reader looks for one family of kinds, and gives a reading with its
-//! [clues](medveil_schema::Clue). The reading with the most points wins. Three rules hold throughout:
+//! [clues](medveil_schema::Clue). The reading with the most points wins. Three rules hold
+//! throughout:
 //!
 //! - What the source declares comes first: a label, a dictionary or a lookup table.
 //! - A kind must fit the values. Small numbers are no names, whatever the header says.
