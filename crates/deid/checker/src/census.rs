@@ -5,9 +5,10 @@
 //! that of the records.
 
 use foldhash::{HashMap, HashSet};
-use medveil_deid_core::assess::{person, required_class};
+use medveil_deid_core::assess::person;
 use medveil_deid_core::cell::{identity, is_missing};
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::required_class;
 use medveil_treatment::labels::ONE_MAY_WAIT_IN;
 
 use crate::drifts::Drifts;

@@ -47,12 +47,12 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use medveil_decisions::{Decisions, RunDecisions};
-use medveil_deid_core::assess::Knowledge;
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::plan::{Knowledge, Plan};
 use medveil_deid_core::study::Study;
 
 use self::census::Census;
 use self::classes::Classes;
+
 pub use self::proof::{Contradiction, Fault, Proof, Recount};
 pub use self::records::{RecordCheck, RecordFile, RecordSequence};
 pub use self::table::{TableCheck, TableComparison, TableFile};

@@ -7,9 +7,9 @@
 use std::borrow::Cow;
 
 use medveil_decisions::Decision;
-use medveil_deid_core::action::{Cell, Transform};
+use medveil_deid_core::action::{Cell, PlainText, SpanRules, Transform};
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::spans::{Pass, PlainText, Span, SpanRules};
+use medveil_deid_core::spans::{Pass, Span};
 use medveil_deid_core::study::Study;
 
 use crate::proof::Fault;

@@ -3,8 +3,9 @@
 use medveil_identifiers::code::calendar::Orders;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::pattern;
+use medveil_schema::ValueType;
 use medveil_schema::header::Header;
-use medveil_schema::model::{Column, Table, ValueType, table_name};
+use medveil_schema::model::{Column, Table, table_name};
 use medveil_schema::variables::{Notation, Place};
 
 use crate::classifier::{self, Distribution, RowCodes};

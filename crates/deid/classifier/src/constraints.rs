@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::kind::{Class, Kind};
+use medveil_schema::ValueType;
 use medveil_schema::evidence::Clue;
 use medveil_schema::header::compact;
-use medveil_schema::model::ValueType;
 
 use crate::draft::{Draft, Field, Origin, is_record_number};
 use crate::keys::{Place, entity};

@@ -2,9 +2,10 @@
 
 use medveil_identifiers::cell;
 use medveil_identifiers::kind::Kind;
+use medveil_schema::ValueType;
 use medveil_schema::evidence::{Clue, Topic};
 use medveil_schema::header::Header;
-use medveil_schema::model::{Column, SchemaError, Table, ValueType};
+use medveil_schema::model::{Column, SchemaError, Table};
 use medveil_schema::sample::Map;
 use medveil_schema::variables::Place;
 

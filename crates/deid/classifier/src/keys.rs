@@ -8,9 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_schema::header::{Header, compact};
-use medveil_schema::model::ValueType;
 use medveil_schema::sample::{Map, Sample, VALUES};
-use medveil_schema::text;
+use medveil_schema::{ValueType, text};
 
 use crate::draft::{Draft, Field, Origin, is_record_number};
 use crate::profile::ColumnProfile;

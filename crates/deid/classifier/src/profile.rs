@@ -7,10 +7,10 @@ use std::sync::OnceLock;
 use medveil_detect::{ColumnFinding, Options, TableScanner};
 use medveil_identifiers::cell;
 use medveil_schema::cells::{Cells, rows_by_code};
-use medveil_schema::model::{Column, Table, ValueType};
+use medveil_schema::model::{Column, Table};
 use medveil_schema::sample::{Sample, VALUES, hash};
-use medveil_schema::text;
 use medveil_schema::variables::Place;
+use medveil_schema::{ValueType, text};
 use smol_str::SmolStr;
 
 use crate::items::Items;

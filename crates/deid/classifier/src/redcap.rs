@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_detect::ColumnFinding;
 use medveil_identifiers::kind::{Class, Kind};
+use medveil_schema::ValueType;
 use medveil_schema::cells::Cells;
 use medveil_schema::header::compact;
-use medveil_schema::model::ValueType;
 
 use crate::draft::Verdict;
 

@@ -19,7 +19,7 @@ use rand_core::{Rng as _, SeedableRng as _};
 use zeroize::Zeroizing;
 
 use crate::linked_codes::LinkedCode;
-use crate::study::Prf;
+use crate::prf::Prf;
 
 /// The first line of a table's file.
 pub const CODES_HEADER: &str = "medveil-codes-v1";
@@ -139,7 +139,7 @@ impl CodeTable {
 /// The bytes from which the pseudonym of a code is written. Long pseudonyms need more bytes than
 /// the table keeps. The key is public, because nothing must be hidden here.
 pub(crate) fn stretch(code: &[u8; BYTES]) -> [u8; 32] {
-    Prf::new(crate::study::Suite::International, b"medveil/codes/from/drawn/bytes/1")
+    Prf::new(crate::prf::Suite::International, b"medveil/codes/from/drawn/bytes/1")
         .tag(&[code.as_slice()])
 }
 

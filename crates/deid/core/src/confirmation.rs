@@ -8,10 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_schema::{Column, Schema, Table, table_name};
 
-use crate::action::Change;
 use crate::cell::same_header;
-use crate::needs::Selection;
+use crate::effect::Change;
 use crate::plan::{Match, Plan, Rule, Unmatched};
+use crate::selection::Selection;
 
 /// The name of a plan that a scan has drafted.
 pub(crate) const DRAFTED_PLAN: &str = "draft";

@@ -5,17 +5,12 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use aes_siv::KeyInit;
-use aes_siv::siv::Aes256Siv;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use borsh::{BorshDeserialize, BorshSerialize};
+
 use medveil_persons::register::Register;
 use medveil_words::Words;
 use serde::{Deserialize, Serialize};
-use zeroize::Zeroizing;
-
-use crate::study::Study;
 
 /// What the exports of a study hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -116,12 +111,6 @@ pub struct Delivered {
 pub struct Sealed(Arc<Vec<u8>>);
 
 impl Sealed {
-    pub fn new(study: &Study, value: &impl BorshSerialize) -> Sealed {
-        let mut bytes = borsh::to_vec(value).expect("writing into memory does not fail");
-        cipher(study).encrypt_in_place([FORMAT], &mut bytes).expect("one header is allowed");
-        Sealed::from_bytes(bytes)
-    }
-
     pub fn from_bytes(bytes: Vec<u8>) -> Sealed {
         Sealed(Arc::new(bytes))
     }
@@ -139,14 +128,6 @@ impl Sealed {
     pub fn id(&self) -> String {
         hex::encode(self.0.get(..TAG_BYTES).unwrap_or_default())
     }
-
-    /// `None` if the bytes were changed, or belong to another study.
-    pub fn open<T: BorshDeserialize + Default>(&self, study: &Study) -> Option<T> {
-        if self.0.is_empty() {
-            return Some(T::default());
-        }
-        borsh::from_slice(&cipher(study).decrypt([FORMAT], self.as_bytes()).ok()?).ok()
-    }
 }
 
 impl From<Sealed> for String {
@@ -163,12 +144,4 @@ impl TryFrom<String> for Sealed {
     }
 }
 
-fn cipher(study: &Study) -> Aes256Siv {
-    let mut key = Zeroizing::new([0_u8; 64]);
-    key[..32].copy_from_slice(study.subkey(&["register", "authentication"]).as_slice());
-    key[32..].copy_from_slice(study.subkey(&["register", "encryption"]).as_slice());
-    Aes256Siv::new((&*key).into())
-}
-
-const FORMAT: &[u8] = b"medveil/register/v1";
 const TAG_BYTES: usize = 16;

@@ -4,10 +4,10 @@ use std::fmt;
 
 use medveil_errors::{Coded, Message, message, phrase};
 
-use crate::action::{ParameterError, Refusal};
-use crate::csv::encoding::InvalidByte;
 use crate::hierarchy::BuildError;
 use crate::kind::Kind;
+use crate::parameter::ParameterError;
+use crate::refusal::Refusal;
 use crate::search::ProblemError;
 
 /// An error and its place.
@@ -433,4 +433,12 @@ impl From<std::io::Error> for TableError {
             None => Trouble::Read(error),
         })
     }
+}
+
+/// Carries a byte that the encoding doesn't have through `std::io`.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[error("not valid {encoding}: byte {offset}")]
+pub(crate) struct InvalidByte {
+    pub(crate) encoding: &'static str,
+    pub(crate) offset: u64,
 }

@@ -8,9 +8,8 @@ use medveil_schema::{Index, Schema};
 use serde::{Deserialize, Serialize};
 
 use crate::kind::Kind;
-use crate::needs::Selection;
-use crate::plan::Plan;
 use crate::record_set::RecordSet;
+use crate::selection::Selection;
 use crate::text_issues::TextIssues;
 
 /// The schema and index of a run. A [`Study`](crate::study::Study) carries it to every action.
@@ -125,14 +124,12 @@ impl Extract {
         Extract { withheld, ..self }
     }
 
-    /// Also withholds what the study's list leaves out of the schema.
-    #[must_use]
-    pub fn limited_by(mut self, plan: &Plan) -> Extract {
-        self.selection = Selection::new(plan, &self.schema);
-        for (file, columns) in self.selection.unlisted_columns() {
+    /// Also withholds the columns that a study does not list.
+    pub(crate) fn with_selection(mut self, selection: Selection) -> Extract {
+        for (file, columns) in selection.unlisted_columns() {
             self.withheld.entry(file.clone()).or_default().extend(columns.iter().cloned());
         }
-        self
+        Extract { selection, ..self }
     }
 
     /// Lets these tables stay in the hospital, like those of which the study lists nothing.

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use medveil_detect::ColumnFinding;
+
 use crate::cell::same_header;
-use crate::detect::ColumnFinding;
 use crate::kind::Kind;
-use crate::study::{NoiseKey, Prf};
+use crate::prf::Prf;
+use crate::study::noise::NoiseKey;
 
 /// The keys of one file, and the kinds of its columns if they are settled before the run.
 pub struct FileKeys {

@@ -7,13 +7,14 @@
 //! | modules | subject |
 //! |---|---|
 //! | [`plan`], [`fhirpath`], [`action`], [`hierarchy`] | rules, and what they do to a value |
+//! | `parameter`, `effect`, `refusal` | what actions and hierarchies share |
 //! | [`study`], [`file_keys`], [`codes`], [`linked_codes`], [`reidentify`] | keys and pseudonyms |
 //! | [`detect`], [`extract`], [`known_list`], [`explanations`] | what a run knows of its input |
-//! | [`needs`] | the variables that a study needs, and their precisions |
+//! | [`needs`], `precision`, `selection` | the variables that a study needs, and their precisions |
 //! | [`input`] | reads lists and settings files, and finds columns |
 //! | [`identity`] | which identifiers belong to one patient |
 //! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
-//! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
+//! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`], `recipient` | risk and utility |
 //! | [`account`] | what finally became of the values of each variable |
 //! | [`receipt`], [`merkle`], [`spans`] | the proof that binds input, plan and output |
 
@@ -29,6 +30,7 @@ pub mod confirmation;
 pub mod csv;
 pub mod delivery;
 pub mod detect;
+mod effect;
 pub mod error;
 pub mod explanations;
 pub mod extract;
@@ -46,16 +48,20 @@ pub mod loss;
 pub mod merkle;
 pub mod needs;
 pub mod order;
+mod parameter;
 pub mod persons;
-
 pub mod plan;
+mod precision;
 mod prf;
 pub mod receipt;
+mod recipient;
 pub mod record_set;
+mod refusal;
 pub mod refusers;
 pub mod reidentify;
 pub mod relabel;
 pub mod rounding;
+mod selection;
 mod sha256;
 mod sm3;
 pub mod spans;

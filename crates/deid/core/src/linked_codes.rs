@@ -9,9 +9,6 @@ use std::sync::{Mutex, PoisonError};
 
 use serde::Serialize;
 
-use crate::cell::identity;
-use crate::study::{Prf, Study};
-
 /// The means by which a patient is recognised in other hospitals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KnownBy {
@@ -32,24 +29,12 @@ impl LinkedCode {
     pub fn new(output: &[u8; 32], known_by: KnownBy) -> Self {
         Self(std::array::from_fn(|at| if at < 15 { output[at] } else { known_by as u8 }))
     }
-
-    /// The digest under which the table has the code of a hospital's patient number.
-    pub fn digest(study: &Study, number: &str) -> [u8; 16] {
-        let tag = digests(study).tag(&[identity(number).as_bytes()]);
-        std::array::from_fn(|at| tag[at])
-    }
 }
 
 impl std::fmt::Debug for LinkedCode {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("LinkedCode(..)")
     }
-}
-
-/// The function behind [`LinkedCode::digest`]. Drawn codes have other digests, so none of them is
-/// ever taken for a linked one.
-pub(crate) fn digests(study: &Study) -> Prf {
-    study.prf(&["linked-pseudonym"])
 }
 
 /// The patients of a run with linked pseudonyms, by the means that recognise them.

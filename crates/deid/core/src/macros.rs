@@ -3,6 +3,6 @@
 /// A `ParameterError` from an English and a Chinese format string.
 macro_rules! invalid_parameter {
     ($($text:tt)*) => {
-        $crate::action::ParameterError(medveil_errors::message!("plan.parameter", $($text)*))
+        $crate::parameter::ParameterError(medveil_errors::message!("plan.parameter", $($text)*))
     };
 }

@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use sm3::Sm3;
 
+use crate::prf::{Prf, Suite};
 use crate::sha256;
-use crate::study::{Prf, Suite};
 
 mod stretch;
 

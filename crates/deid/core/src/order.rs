@@ -25,7 +25,8 @@ use crate::file_keys::FileKeys;
 use crate::job::{Job, Side};
 use crate::merkle::{Builder, Hash};
 use crate::pipeline::{self, Width};
-use crate::study::{NoiseKey, Suite};
+use crate::prf::Suite;
+use crate::study::noise::NoiseKey;
 
 /// Makes temporary files.
 pub type Scratch<'a> = dyn Fn() -> io::Result<File> + Sync + 'a;

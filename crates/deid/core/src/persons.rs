@@ -6,8 +6,10 @@
 //! pseudonym in that release to the patient. Only the sizes of classes are ever written anywhere.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_anonymity::fingerprint::{SEED, push, spread};
+use medveil_anonymity::groups::Groups;
+use medveil_anonymity::tally::FingerprintMap;
 
-use crate::assess::{FingerprintMap, Groups, SEED, push, spread};
 use crate::cell::{identity, text};
 use crate::error::{TableError, Trouble};
 use crate::kind::Kind;
@@ -145,4 +147,10 @@ pub struct PatientColumns {
     pub linkable: bool,
     /// The released quasi-identifiers.
     pub quasi_identifiers: Vec<String>,
+}
+
+/// The fingerprint of a patient, from the text that [identifies](crate::cell::identity) him.
+#[inline]
+pub fn person(identity: &str) -> u64 {
+    push(SEED, identity)
 }

@@ -4,12 +4,12 @@ use std::cell::RefCell;
 use std::fmt;
 
 use medveil_lanes::{Function, Lanes, Message};
+use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use crate::cell::identity;
 use crate::sha256::HmacSha256;
 use crate::sm3::HmacSm3;
-use crate::study::Suite;
 
 /// A pseudorandom function: HMAC under a key that has been processed once.
 #[derive(Clone)]
@@ -205,6 +205,17 @@ struct Recent {
 thread_local! {
     static RECENT: RefCell<Vec<Recent>> =
         RefCell::new(std::iter::repeat_with(Recent::default).take(PLACES).collect());
+}
+
+/// The family of cryptographic functions (R26).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Suite {
+    /// HMAC-SHA256.
+    #[default]
+    International,
+    /// HMAC-SM3 (GB/T 32905-2016, GB/T 15852.2-2012).
+    National,
 }
 
 #[cfg(test)]

@@ -32,8 +32,9 @@ use crate::job::{Counts, Side};
 use crate::merkle::{Builder, Hash, hex_hash};
 use crate::persons::PatientColumns;
 use crate::plan::{Plan, canonical};
+use crate::prf::{Prf, Suite};
 use crate::search::Searched;
-use crate::study::{MasterKey, Prf, Study, Suite};
+use crate::study::{MasterKey, Study};
 
 mod earlier;
 mod schema;

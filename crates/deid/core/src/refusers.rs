@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use medveil_persons::register::{Exclusion, PatientKey};
 
-use crate::assess::person;
 use crate::cell::identity;
+use crate::persons::person;
 
 /// The bit that sets the key of a patient apart from those of records without one.
 pub const IS_PERSON: u64 = 1 << 63;

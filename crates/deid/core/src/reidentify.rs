@@ -100,7 +100,8 @@ mod tests {
 
     use super::*;
     use crate::action::tests::run;
-    use crate::study::{MasterKey, Suite};
+    use crate::prf::Suite;
+    use crate::study::MasterKey;
 
     fn study(id: &str) -> Study {
         Study::new(&MasterKey::from_bytes([1; 32]), id, Suite::International, None)

@@ -21,9 +21,9 @@ use crate::assess::{
     Assessment, Classes, ColumnUtility, Correlation, Diverse, Found, Numeric, Risk, Utility,
 };
 use crate::job::{Counts, Side};
+use crate::prf::{Prf, Suite};
 use crate::receipt::{FileReceipt, RuleReceipt};
 use crate::search::{Comparison, Searched, SearchedColumn, SearchedModel};
-use crate::study::{Prf, Suite};
 
 impl FileReceipt {
     /// The entry for the release. `mask` belongs to this file of this release. It hides whether

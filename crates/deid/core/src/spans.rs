@@ -6,17 +6,12 @@
 //!            `PlainText`    `-------- each a `Pass` -------'    `PlainText::encode`
 //! ```
 
-use std::borrow::Cow;
-
 use borsh::{BorshDeserialize, BorshSerialize};
-
-use crate::action::{Cell, Document};
-use crate::kind::Kind;
 
 /// One pass over one text. A pass that has replaced nothing has no entry.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CleanedText {
-    /// The [fingerprint](SpanRules::fingerprint) of the text before the pass.
+    /// The [fingerprint](crate::action::SpanRules::fingerprint) of the text before the pass.
     pub text: u64,
     /// In ascending order, without overlaps.
     pub spans: Vec<Span>,
@@ -43,71 +38,7 @@ pub enum Pass {
     Stamps = 1,
     /// The identifiers of the record and of the run that are still there.
     Residue = 2,
-    /// The removal of [markup](PlainText::loses_markup), which comes first. Its entry has no spans,
-    /// and binds the plain text, since a later version may read another.
+    /// The removal of [markup](crate::action::PlainText::loses_markup), which comes first. Its
+    /// entry has no spans, and binds the plain text, since a later version may read another.
     Markup = 3,
-}
-
-/// What a plan allows `clean-text` to write. No method uses a detector or a model.
-pub trait SpanRules {
-    /// Tells the texts of one record apart. Equal words may be cleaned differently under another
-    /// rule or for another patient, so both count.
-    fn fingerprint(&self, pass: Pass, cell: &Cell<'_>, text: &str) -> u64;
-
-    /// Whether the spans lie in the text, in order and apart, and each has a stand-in that the plan
-    /// allows for its piece.
-    fn allows(&self, pass: Pass, cell: &Cell<'_>, text: &str, spans: &[Span]) -> bool;
-
-    /// Whether the study's index finds an identifier in a text. The cleaner leaves none between the
-    /// spans of its [last pass](Pass::Residue).
-    fn has_indexed_identifier(&self, cell: &Cell<'_>, text: &str) -> bool;
-
-    /// Whether a text has an identifier letter for letter. One that may occur by chance does not
-    /// count, nor one of a kind that the plan keeps.
-    fn has_identifier(&self, text: &str, kind: Kind, identifier: &str) -> bool;
-}
-
-/// The words of a value, without the encodings that would hide names: base64, RTF and escapes.
-pub struct PlainText<'a> {
-    text: Cow<'a, str>,
-    is_base64: bool,
-    loses_markup: bool,
-}
-
-impl<'a> PlainText<'a> {
-    /// `None` for a value whose content cannot be read. It must not be released.
-    pub fn read(value: &'a str) -> Option<Self> {
-        let is_base64 = Document::is_encoded(value);
-        let mut text = Cow::Borrowed(value);
-        if is_base64 {
-            text = Cow::Owned(Document::read(value)?.text().to_owned());
-        }
-
-        let embedded = medveil_documents::embedded_text(&text);
-        let loses_markup = embedded.is_some();
-        if let Some(embedded) = embedded {
-            text = Cow::Owned(embedded.ok().filter(|text| !text.is_empty())?);
-        }
-
-        if let Cow::Owned(resolved) = medveil_notes::with_letters(&text) {
-            text = Cow::Owned(resolved);
-        }
-        Some(PlainText { text, is_base64, loses_markup })
-    }
-
-    pub fn text(&self) -> &str {
-        &self.text
-    }
-
-    /// Whether the value's markup is dropped even if its text has no identifier.
-    pub fn loses_markup(&self) -> bool {
-        self.loses_markup
-    }
-
-    /// The value to release, given the text after all passes if any has replaced something. `None`
-    /// means that the value stays as it is.
-    pub fn encode(self, cleaned: Option<String>) -> Option<String> {
-        let text = cleaned.or_else(|| self.loses_markup.then(|| self.text.into_owned()))?;
-        Some(if self.is_base64 { Document::write(&text) } else { text })
-    }
 }

@@ -7,12 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use medveil_anonymity::fingerprint::{SEED, push, spread};
+use medveil_detect::ColumnFinding;
 use medveil_errors::{Coded, Message, message};
 use medveil_words::Words;
 use serde::Serialize;
 
-use crate::assess::{SEED, push, spread};
-use crate::detect::ColumnFinding;
 use crate::kind::{Class, Kind};
 use crate::utility::{Column, Table, Task, Workload, WorkloadError, WorkloadReport, workload};
 

@@ -6,11 +6,10 @@ use std::sync::Arc;
 use medveil_deid_core::action::{
     Cell, Change, Effect, Method, ParameterError, Reads, Secret, Site, Takes, Transform,
 };
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::identity::PatientIndex;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::loss::Loss;
-use medveil_deid_core::plan::{Invalid, Match, Plan, Rule, Unmatched};
+use medveil_deid_core::plan::{Invalid, Knowledge, Match, Plan, Rule, Unmatched};
 use medveil_deid_core::study::{NoiseKey, Study};
 use medveil_errors::Coded;
 

@@ -10,7 +10,7 @@ use medveil_schema::Schema;
 use medveil_scratch::Content;
 
 use crate::error::DatasetError;
-use crate::inputs::Scope;
+use crate::inputs::entry::Scope;
 use crate::released::single;
 use crate::skipped::{Part, Skipped};
 use crate::source::{Source, Sources, has_packed_data};

@@ -39,3 +39,12 @@ pub(super) fn is_lock(name: &str) -> bool {
     let file = name.rsplit('/').next().unwrap_or(name);
     file.starts_with("~$") || file.starts_with(".~lock.")
 }
+
+/// A receiver may be moving these files, so those that cannot be found count as empty.
+pub(crate) fn size_below(folder: &Path) -> u64 {
+    let size = |entry: std::fs::DirEntry| match entry.metadata() {
+        Ok(found) if found.is_dir() => size_below(&entry.path()),
+        found => found.map_or(0, |found| found.len()),
+    };
+    folder.read_dir().into_iter().flatten().flatten().map(size).sum()
+}

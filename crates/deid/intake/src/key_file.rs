@@ -8,7 +8,6 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::codes::{Append, CodeTable};
-use medveil_deid_core::identity::Roster;
 use medveil_deid_core::study::MasterKey;
 use medveil_errors::{Coded, Message};
 use medveil_platform::private::StagedFile;
@@ -28,7 +27,7 @@ pub struct KeyFileError {
 }
 
 impl KeyFileError {
-    fn for_path<E: Coded>(path: &Path) -> impl Fn(E) -> KeyFileError {
+    pub(crate) fn for_path<E: Coded>(path: &Path) -> impl Fn(E) -> KeyFileError {
         move |fault| KeyFileError { path: path.display().to_string(), fault: fault.to_message() }
     }
 }
@@ -76,18 +75,6 @@ pub fn read_to_look_up(path: &Path) -> Result<MasterKey, KeyFileError> {
     };
     let text = text_of(&mut file).map_err(KeyFileError::for_path(&table))?;
     with_codes(key, &table, &text, Box::new(|_| Ok(())))
-}
-
-/// Adds the table of `--patients` to a key, if one is named.
-pub fn with_patients(key: MasterKey, path: Option<&Path>) -> Result<MasterKey, KeyFileError> {
-    let Some(path) = path else { return Ok(key) };
-    // The reader of lists leaves out hidden sheets, and reports any error.
-    if crate::source::is_named_as_workbook(path)
-        && let Ok(found) = crate::discovery::Discovery::new(&[path.to_owned()])
-    {
-        found.report_skipped();
-    }
-    Ok(key.with_roster(Roster::open(path).map_err(KeyFileError::for_path(path))?))
 }
 
 /// The key appears at once, so that a crash leaves no empty file in its place.

@@ -21,7 +21,7 @@
 //! | `rows`, `stream`, `columns`, `distinct` | a table's values, for front ends |
 //! | `table_cache`, `trial` | what one run keeps for the next |
 //! | `cluster` | finds the tables whose passes run on Spark |
-//! | `key_file`, `copies`, `secret_files` | keys, and the files beside them |
+//! | `key_file`, `patient_table`, `copies`, `secret_files` | keys, and the files beside them |
 //! | `stage`, `commit`, `side_file`, `place` | put a release and its side files in place at once |
 //! | `own_files`, `output_folders`, `temporary` | what a run may replace; its folders |
 
@@ -56,6 +56,7 @@ mod office;
 pub mod output_folders;
 pub mod own_files;
 pub mod packing;
+pub mod patient_table;
 pub mod place;
 pub mod receipt_path;
 pub mod released;

@@ -5,21 +5,19 @@ use std::sync::Arc;
 use medveil_anonymity::partition::{Domain, NONE};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::needs::Precision;
 use medveil_deid_core::pipeline;
 use medveil_schema::{KnownAs, Role as SourceRole};
 
-use super::bands::Banding;
-use super::bands::shortfall::Need;
 use super::cohort::Cohort;
 use super::companions::family;
 use super::entries::OwnerEntries;
 use super::lists::ListTable;
 use super::observe::{Observations, ObservedColumn, Role};
 use super::scale::{LabelForm, ValueScale};
+use crate::bands::banding::Banding;
+use crate::entries::ColumnRef;
 use crate::settings::RecodingSettings;
-
-/// A table, and one of its observed columns.
-pub(super) type ColumnRef = (usize, usize);
 
 /// A fact that a recipient may know.
 #[derive(Clone)]
@@ -317,4 +315,11 @@ pub(super) fn is_demographic(column: &ObservedColumn) -> bool {
     column.role != Role::Stay
         && column.roles.known_as == KnownAs::Demographic
         && column.kind().is_none_or(is_lasting)
+}
+
+/// An entry of the study's list.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Need {
+    pub(crate) name: String,
+    pub(crate) precision: Precision,
 }

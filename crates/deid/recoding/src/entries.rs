@@ -5,7 +5,6 @@
 
 use medveil_anonymity::partition::NONE;
 
-use super::attributes::ColumnRef;
 use super::cohort::Cohort;
 use super::lists::ListTable;
 use super::observe::{Observations, ObservedColumn};
@@ -195,3 +194,6 @@ impl EntryBuilder {
         }
     }
 }
+
+/// A table, and one of its observed columns.
+pub(super) type ColumnRef = (usize, usize);

@@ -24,8 +24,9 @@ use super::labels::TableLabels;
 use super::lists::ListTable;
 use super::observe::{Observations, ObservedColumn, Role};
 use super::omissions::{self, VisitRecord};
-use super::solve::{RecodedAttribute, RecodingProblem, RecodingSolution};
 use super::timeline::RecodedStay;
+use crate::problem::RecodingProblem;
+use crate::solution::{RecodedAttribute, RecodingSolution};
 
 struct TableLabeller<'a> {
     problem: &'a RecodingProblem<'a>,

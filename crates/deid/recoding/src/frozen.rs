@@ -13,18 +13,18 @@ use medveil_anonymity::fingerprint::{SEED, both, push, spread};
 use medveil_anonymity::partition::{Domain, NONE};
 use medveil_deid_core::kind::Kind;
 
-use super::attributes::{Attribute, is_demographic};
-use super::bands::later_ages::frozen_origin;
+use super::attributes::Attribute;
 use super::cohort::patient_key;
 use super::finish::LabelledTable;
 use super::labels::{TableLabels, UNCHANGED};
 use super::observe::{Observations, ObservedColumn};
 use super::scale::LabelForm;
-use super::solve::{RecodingProblem, RecodingSolution};
+use crate::problem::{RecodingProblem, frozen_origin, is_blank, is_frozen, lets_join};
 use crate::register::{
     ClassMember, FrozenLabels, LabelClass, LabelColumn, SharedLabels, ValueDigests,
 };
 use crate::settings::RecodingSettings;
+use crate::solution::RecodingSolution;
 
 /// What the recoding of a delivery has found, and the labels that it has given.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
@@ -301,14 +301,6 @@ impl fmt::Debug for Labelling {
     }
 }
 
-/// Whether newcomers may join earlier groups. All that is recoded must then be a frozen trait.
-pub(super) fn lets_join(tables: &[Observations], settings: &RecodingSettings<'_>) -> bool {
-    let mut columns = tables.iter().flat_map(|table| &table.columns);
-    settings.has_one_class()
-        && settings.frozen().is_some()
-        && columns.all(|own| is_demographic(own) && (is_frozen(own) || is_blank(own)))
-}
-
 /// Tells each column its position among the columns of the register, and returns those.
 fn locate_columns(tables: &mut [Observations], earlier: &FrozenLabels) -> Vec<LabelColumn> {
     let mut export = Vec::new();
@@ -325,14 +317,6 @@ fn locate_columns(tables: &mut [Observations], earlier: &FrozenLabels) -> Vec<La
         }
     }
     known
-}
-
-fn is_frozen(column: &ObservedColumn) -> bool {
-    column.position.is_some()
-}
-
-fn is_blank(column: &ObservedColumn) -> bool {
-    column.values.iter().all(String::is_empty)
 }
 
 /// The group that a newcomer joins, or else the fingerprint of the labels.

@@ -1,38 +1,28 @@
 //! Recodes a group of tables that a recipient can join.
 
-use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use medveil_anonymity::partition::Requirement;
-use medveil_deid_core::assess::Joined;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
 use medveil_words::Words;
 
-use super::bands::{Attempt, Conflict, TraitOutcome, bounds, later_ages, shortfall};
-use super::finish::{self, LabelledTable};
 use super::frozen::Labelling;
-use super::need;
-use super::observe::{ColumnHeader, Observations};
-use super::solve::{RecodingProblem, RecodingSolution};
+use super::observe::Observations;
+use super::{finish, need};
+use crate::conflict::{Attempt, Conflict};
+use crate::preparation::Preparation;
+use crate::problem::RecodingProblem;
 use crate::settings::RecodingSettings;
-
-#[derive(Clone, Default)]
-pub(super) struct SolvedTables {
-    /// Each file with its columns, whether or not it is recoded.
-    pub(super) headers: Vec<(String, Vec<ColumnHeader>)>,
-    /// By file.
-    pub(super) tables: BTreeMap<String, LabelledTable>,
-    pub(super) joined: Option<Joined>,
-    pub(super) refusals: Vec<Words>,
-    pub(super) patients: usize,
-    pub(super) labelling: Option<Labelling>,
-    pub(super) traits: Vec<TraitOutcome>,
-    pub(super) conflicts: Vec<Conflict>,
-}
+use crate::solution::RecodingSolution;
+use crate::solved_tables::SolvedTables;
+use crate::{bounds, later_ages, shortfall};
 
 pub(super) fn solve(
     mut tables: Vec<Observations>,
+    prepared: Option<&OnceLock<Preparation>>,
+
     settings: &RecodingSettings<'_>,
     job: &Job<'_>,
 ) -> Result<SolvedTables, TableError> {
@@ -44,7 +34,7 @@ pub(super) fn solve(
         return Ok(SolvedTables { patients, labelling, ..SolvedTables::default() });
     }
     let for_trials = settings.needs.listed().next().map(|_| tables.clone()).unwrap_or_default();
-    let mut problem = RecodingProblem::new(tables, settings)?;
+    let mut problem = RecodingProblem::new(tables, prepared, settings)?;
     let patients = problem.cohort.count() - problem.returning.count();
     let mut solved = SolvedTables { patients, labelling, ..SolvedTables::default() };
     let k = settings.tightening.class_size(least).min(patients).max(least);
@@ -119,7 +109,7 @@ fn conflict(
         class_size,
     };
     Some(attempt.explain(&unmet, problem.settings, |settings| {
-        RecodingProblem::new(tables.to_vec(), settings).is_ok_and(|mut trial| {
+        RecodingProblem::new(tables.to_vec(), None, settings).is_ok_and(|mut trial| {
             let solution = solve_with_waiting(&mut trial, requirement);
             solution.is_some_and(|solution| shortfall::worst(&trial, &solution).is_none())
         })

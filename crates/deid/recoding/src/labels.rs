@@ -5,6 +5,7 @@ use std::fmt;
 use std::ops::Range;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::assess::SUPPRESSED;
 
 use super::spill::StoredCodes;
 use super::timeline::Timelines;
@@ -106,4 +107,8 @@ impl ColumnLabels {
     pub(super) fn get(&self, record: usize) -> Option<&str> {
         self.texts.get(*self.codes.get(record)? as usize).map(String::as_str)
     }
+}
+
+pub(super) fn is_hidden(label: &str) -> bool {
+    label.is_empty() || label == SUPPRESSED
 }

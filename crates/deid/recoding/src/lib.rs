@@ -19,16 +19,20 @@
 //! | `attributes`, `companions` | find the columns that hold the same fact |
 //! | `entries` | line up the values of each visit |
 //! | `scale` | arranges an attribute's values, and labels a class |
-//! | `bands` | keep labels true, let newcomers join classes, and name conflicts |
+//! | `bands`, `true_labels`, `minorities` | find the labels that are true of a value |
+//! | `grouping`, `traits` | form the classes of new patients, and let newcomers join earlier ones |
+//! | `later_ages` | adds the years that have passed to the first age |
+//! | `bounds` | the bands that the recipient gets |
+//! | `shortfall`, `conflict` | find the needs that are not met, and the ways out |
 //! | `sensitive` | prepare the models for sensitive columns |
-//! | `solve`, `parallel` | partition patients and visits |
+//! | `problem`, `solve`, `parallel`, `solution` | partition patients and visits |
 //! | `recoder`, `preparation` | keep what does not change from one try to the next |
 //! | `finish`, `column`, `labels` | label each table, and check its classes |
 //! | `lists` | finds the tables of diagnoses and procedures, whose rows may be omitted |
 //! | `omissions` | hide which visits had an entry omitted |
 //! | `births`, `timeline` | keep births before visits; move dates with recoded stays |
 //! | `tightening` | gives up more when the risk is too high |
-//! | `group`, `public` | recode some tables together; cut the links of a public release |
+//! | `group`, `solved_tables`, `public` | recode some tables together; cut the links of a public release |
 //! | `shards`, `spill` | recode the demographics of a large cohort in parts, which wait in files |
 //! | `settings`, `models` | what the plan and the run ask of a recoding |
 //! | `frozen`, `returning` | keep the labels of a study's earlier deliveries |
@@ -39,17 +43,22 @@
 mod attributes;
 mod bands;
 mod births;
+mod bounds;
 mod categories;
 pub mod cohort;
 mod column;
 mod companions;
+mod conflict;
 mod entries;
 mod finish;
 mod frozen;
 pub mod generalisation;
 mod group;
+mod grouping;
 pub mod labels;
+mod later_ages;
 mod lists;
+mod minorities;
 pub mod models;
 mod need;
 pub mod observe;
@@ -57,6 +66,7 @@ mod omissions;
 pub mod outcome;
 mod parallel;
 mod preparation;
+mod problem;
 mod public;
 mod recoder;
 pub mod register;
@@ -65,13 +75,19 @@ pub mod scale;
 pub mod sensitive;
 pub mod settings;
 mod shards;
+mod shortfall;
+mod solution;
 mod solve;
+mod solved_tables;
 pub mod spill;
 mod tightening;
 pub mod timeline;
+mod traits;
+mod true_labels;
 mod visits;
 
-pub use crate::bands::{Band, Conflict, TraitOutcome, WayOut};
+pub use crate::bounds::{Band, TraitOutcome};
+pub use crate::conflict::{Conflict, WayOut};
 pub use crate::frozen::{Labelling, Waiting};
 pub use crate::generalisation::Generalisation;
 pub use crate::observe::Observations;

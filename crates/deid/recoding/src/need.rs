@@ -8,7 +8,8 @@ use medveil_treatment::names;
 use medveil_words::Words;
 
 use super::observe::{ColumnHeader, Observations};
-use super::solve::{RecodingProblem, RecodingSolution};
+use crate::problem::RecodingProblem;
+use crate::solution::RecodingSolution;
 
 /// A needed column must keep at least this percentage of its information.
 const ENOUGH: u32 = 50;

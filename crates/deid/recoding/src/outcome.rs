@@ -6,27 +6,28 @@ use std::path::Path;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::partition::Requirement;
-use medveil_deid_core::assess::{Joined, Knowledge};
+use medveil_deid_core::assess::Joined;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::model::Model;
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::plan::{Knowledge, Plan};
 use medveil_deid_core::search::SearchResult;
 use medveil_deid_core::study::Study;
 use medveil_risk::Place;
 use medveil_words::Words;
 
-use super::bands::{Conflict, TraitOutcome};
 use super::finish::LabelledTable;
 use super::frozen::Labelling;
 use super::generalisation::Generalisation;
-use super::group::SolvedTables;
 use super::models::asked;
 use super::observe::Observations;
 use super::recoder::{self, Recoder};
 use super::settings::{RecodingSettings, Tightening};
 use super::timeline::Timelines;
+use crate::bounds::TraitOutcome;
+use crate::conflict::Conflict;
 use crate::register::CategoryColumn;
+use crate::solved_tables::SolvedTables;
 
 /// The local recoding of a run.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
@@ -68,7 +69,7 @@ impl LocalRecoding {
         settings: &RecodingSettings<'_>,
         job: &Job<'_>,
     ) -> Result<LocalRecoding, TableError> {
-        Ok(LocalRecoding::finish(recoder::solve(tables, settings, job)?, settings))
+        Ok(LocalRecoding::finish(recoder::solve(tables, None, settings, job)?, settings))
     }
 
     /// Moves dates with their stays, and empties the columns that are given up.

@@ -1,5 +1,7 @@
 //! Lines up the records of all tables. It does not depend on the size of classes.
 
+use std::sync::OnceLock;
+
 use medveil_deid_core::error::TableError;
 
 use super::attributes::{self, Attribute};
@@ -19,12 +21,14 @@ pub(super) struct Preparation {
 }
 
 impl Preparation {
-    /// Takes the fingerprints out of the tables.
+    /// Takes the fingerprints out of the tables. Tries that have the same tables and earlier labels
+    /// may share the result in `prepared`.
     pub(super) fn new(
         tables: &mut [Observations],
+        prepared: Option<&OnceLock<Preparation>>,
         settings: &RecodingSettings<'_>,
     ) -> Result<Self, TableError> {
-        if let Some(earlier) = settings.preparation.and_then(|shared| shared.get()) {
+        if let Some(earlier) = prepared.and_then(OnceLock::get) {
             tables.iter_mut().for_each(Observations::drop_fingerprints);
             return Ok(earlier.clone());
         }
@@ -34,7 +38,7 @@ impl Preparation {
         let lists: Vec<_> = (0..tables.len()).map(list).collect();
         let attributes = attributes::find(tables, &leaders, &lists, &cohort, settings)?;
         let preparation = Preparation { cohort, leaders, lists, attributes };
-        Ok(match settings.preparation {
+        Ok(match prepared {
             Some(shared) => shared.get_or_init(|| preparation).clone(),
             None => preparation,
         })

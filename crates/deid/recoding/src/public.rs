@@ -9,9 +9,10 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 
 use super::finish::LabelledTable;
-use super::group::{self, SolvedTables};
+use super::group;
 use super::observe::Observations;
 use crate::settings::RecodingSettings;
+use crate::solved_tables::SolvedTables;
 
 pub(super) fn solve(
     tables: Vec<Observations>,
@@ -28,7 +29,7 @@ pub(super) fn solve(
     }
     let headers: Vec<_> =
         linked.iter().map(|own| (own.file.clone(), own.headers.clone())).collect();
-    let mut all = group::solve(linked, settings, job)?;
+    let mut all = group::solve(linked, None, settings, job)?;
     for (file, headers) in headers {
         for (at, header) in headers.iter().enumerate().filter(|(_, h)| h.is_key && !h.is_patient) {
             let finished = all.tables.entry(file.clone()).or_insert_with(LabelledTable::unchanged);
@@ -42,7 +43,8 @@ pub(super) fn solve(
         let recoded: Vec<usize> = table.columns.iter().map(|column| column.at).collect();
         // A small table loses its content. Only a small cohort is refused.
         let is_small = table.patient_count() < settings.least_class().min(all.patients);
-        let mut own = group::solve(Vec::from_iter((!is_small).then_some(table)), settings, job)?;
+        let mut own =
+            group::solve(Vec::from_iter((!is_small).then_some(table)), None, settings, job)?;
         all.refusals.append(&mut own.refusals);
         all.conflicts.append(&mut own.conflicts);
         all.traits.append(&mut own.traits);

@@ -9,12 +9,12 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::Study;
 
-use super::group::{self, SolvedTables};
 use super::outcome::LocalRecoding;
 use super::preparation::Preparation;
-use super::{need, public, shards};
+use super::{group, need, public, shards};
 use crate::observe::Observations;
 use crate::settings::{RecodingSettings, Tightening};
+use crate::solved_tables::SolvedTables;
 
 /// A search over all records may take this many times the run's memory, as a query may.
 const MEMORY_FACTOR: usize = 16;
@@ -80,17 +80,14 @@ impl Recoder {
         check_size(&self.tables, job)?;
         let records: u64 = self.tables.iter().map(Observations::len).sum();
         if self.is_last_try || records * BYTES_PER_RECORD > job.memory as u64 {
-            return solve(self.tables_for_try(), settings, job);
+            return solve(self.tables_for_try(), None, settings, job);
         }
 
         if self.solved.iter().any(|(own, _)| own.frozen != wanted.frozen) {
             (self.solved, self.preparation) = Default::default();
         }
         self.solved.retain(|(own, _)| own.class_size == settings.tightening.restart_size);
-        // A public release prepares each table by itself.
-        let preparation = (!settings.knows_everything).then_some(&self.preparation);
-        let solved =
-            solve(self.tables.clone(), &RecodingSettings { preparation, ..settings.clone() }, job)?;
+        let solved = solve(self.tables.clone(), Some(&self.preparation), settings, job)?;
         self.solved.push((wanted, solved.clone()));
         Ok(solved)
     }
@@ -110,6 +107,7 @@ impl fmt::Debug for Recoder {
 /// The classes and labels of all records at once.
 pub(super) fn solve(
     tables: Vec<Observations>,
+    prepared: Option<&OnceLock<Preparation>>,
     settings: &RecodingSettings<'_>,
     job: &Job<'_>,
 ) -> Result<SolvedTables, TableError> {
@@ -118,8 +116,9 @@ pub(super) fn solve(
     let mut refusals = need::check_names(settings.privacy, &tables)?;
     let headers = tables.iter().map(|table| (table.file.clone(), table.headers.clone())).collect();
     let mut solved = match settings.knows_everything {
+        // A public release prepares each table by itself.
         true => public::solve(tables, settings, job)?,
-        false => group::solve(tables, settings, job)?,
+        false => group::solve(tables, prepared, settings, job)?,
     };
     refusals.append(&mut solved.refusals);
     Ok(SolvedTables { headers, refusals, ..solved })

@@ -13,8 +13,8 @@ use medveil_deid_core::kind::Kind;
 use medveil_schema::Role as SourceRole;
 use medveil_treatment::labels::{OLDEST, band, icd9};
 
-use super::bands::minorities;
 use super::observe::{ObservedColumn, Role};
+use crate::minorities;
 use crate::settings::RecodingSettings;
 
 /// The values of an attribute as nodes of a domain.

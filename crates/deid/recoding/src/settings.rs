@@ -3,21 +3,18 @@
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::Path;
-use std::sync::OnceLock;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::partition::Requirement;
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::needs::Needs;
-use medveil_deid_core::plan::{Knows, Plan, Privacy};
+use medveil_deid_core::plan::{Knowledge, Knows, Plan, Privacy};
 use medveil_deid_core::study::Study;
 use medveil_risk::Place;
 
 use super::models::asked;
-use super::preparation::Preparation;
 use crate::register::{FrozenLabels, SharedLabels};
 
 /// What the plan and the run say about the recoding.
@@ -42,8 +39,6 @@ pub(super) struct RecodingSettings<'a> {
     pub(super) top_age: Option<i64>,
     pub(super) tightening: &'a Tightening,
     pub(super) threads: NonZeroUsize,
-    /// Where the tries share their preparation, if all have the same tables and earlier labels.
-    pub(super) preparation: Option<&'a OnceLock<Preparation>>,
 }
 
 impl<'a> RecodingSettings<'a> {
@@ -70,7 +65,6 @@ impl<'a> RecodingSettings<'a> {
             top_age: age_rule.and_then(|rule| plan.rules[rule].action.top()).map(|top| top as i64),
             tightening,
             threads,
-            preparation: None,
         }
     }
 

@@ -14,12 +14,12 @@ use medveil_deid_core::model::{Model, ModelKind};
 use medveil_deid_core::search::{SearchResult, Searched};
 use medveil_scratch::StoredBytes;
 
-use super::bands::bounds;
 use super::generalisation::{ChosenRecoding, Generalisation};
 use super::labels::{ColumnLabels, TableLabels, UNCHANGED};
 use super::observe::Observations;
 use super::outcome::LocalRecoding;
 use super::spill::{SpillFile, StoredCodes};
+use crate::bounds;
 use crate::frozen::Labelling;
 use crate::settings::RecodingSettings;
 

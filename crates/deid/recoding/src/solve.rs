@@ -1,163 +1,23 @@
 //! Partitions the patients, then their events, then the further values of each event.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use foldhash::HashSet;
 use medveil_anonymity::fingerprint::both;
 use medveil_anonymity::partition::{Domain, NONE, Partitioner, Requirement, Units};
-use medveil_deid_core::assess::{Joined, required_class};
-use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::kind::Kind;
 
-use super::attributes::{self, Attribute};
-use super::bands::{Banding, Grouper, Grouping, Windows, label_loss, shown_label};
-use super::cohort::Cohort;
-use super::lists::ListTable;
-use super::observe::{Observations, Role};
-use super::preparation::Preparation;
-use super::returning::ReturningPatients;
-use super::sensitive::SensitiveColumn;
-use super::{births, frozen, need, parallel};
-use crate::settings::RecodingSettings;
-
-/// The tables of a run, prepared for partitioning.
-pub(super) struct RecodingProblem<'a> {
-    pub(super) settings: &'a RecodingSettings<'a>,
-    pub(super) tables: Vec<Observations>,
-    /// By table and column: the column that it repeats.
-    pub(super) leaders: Vec<Vec<Option<usize>>>,
-    /// By table.
-    pub(super) lists: Vec<Option<ListTable>>,
-    pub(super) cohort: Cohort,
-    pub(super) returning: ReturningPatients<'a>,
-    pub(super) attributes: Vec<Attribute>,
-    pub(super) protected: Vec<SensitiveColumn>,
-    /// By patient; empty unless a birth date is recoded.
-    first_days: Vec<Option<i32>>,
-    /// Whether newcomers may join the classes of earlier deliveries.
-    pub(super) lets_join: bool,
-    /// Whether any table of the run releases dates of events.
-    pub(super) has_dates: bool,
-    /// The patients who wait, because their needed values are rare.
-    pub(super) held: BTreeSet<u32>,
-}
-
-/// The label of every value.
-pub(super) struct RecodingSolution {
-    /// By attribute.
-    pub(super) recoded: Vec<RecodedAttribute>,
-    /// The class of each event, by its patient's attributes and its main values.
-    pub(super) classes: Vec<u32>,
-    /// The number of persons in each such class.
-    sizes: Vec<u64>,
-    /// The class of each event by its further values too, as a fingerprint.
-    pub(super) refined: Vec<u64>,
-    /// The newcomers who join an earlier class, each with its group.
-    pub(super) joining: BTreeMap<u32, u64>,
-    pub(super) waiting: BTreeSet<u32>,
-}
-
-pub(super) struct RecodedAttribute {
-    /// The text of each label, and the mean loss of its cells. The first is the suppressed cell.
-    pub(super) labels: Vec<(String, f64)>,
-    /// The label of each item. A further value of an event is omitted if it has the first label.
-    pub(super) items: Vec<u32>,
-    /// The events that omit even their main value.
-    pub(super) emptied: HashSet<u32>,
-}
+use super::attributes::Attribute;
+use super::{births, need, parallel};
+use crate::grouping::{Grouper, Grouping, Windows};
+use crate::problem::RecodingProblem;
+use crate::solution::{RecodedAttribute, RecodingSolution};
+use crate::traits::shown_label;
 
 /// The weight of an event's second value, relative to its main value.
 const SECOND: f64 = 0.1;
 
-impl<'a> RecodingProblem<'a> {
-    pub(super) fn new(
-        mut tables: Vec<Observations>,
-        settings: &'a RecodingSettings<'a>,
-    ) -> Result<RecodingProblem<'a>, TableError> {
-        let lets_join = frozen::lets_join(&tables, settings);
-        let has_dates = tables.iter().any(|table| table.is_dated);
-        let other_days = births::OtherDays::take(&mut tables);
-        tables.retain(Observations::takes_part);
-        let Preparation { cohort, leaders, lists, attributes } =
-            Preparation::new(&mut tables, settings)?;
-        let attributes = attributes::weigh(attributes, &tables, &leaders, settings);
-        let mut protected = Vec::new();
-        for (at, table) in tables.iter().enumerate() {
-            for column in table.columns.iter().filter(|column| column.role == Role::Sensitive) {
-                protected.push(SensitiveColumn::new(at, column, settings)?);
-            }
-        }
-        let has_births = attributes.iter().any(|a| a.kind == Some(Kind::BirthDate));
-        let first_days = if has_births { births::first_days(&tables, &cohort) } else { Vec::new() };
-        let returning = ReturningPatients::new(&cohort, settings.frozen());
-        let mut problem = RecodingProblem {
-            settings,
-            tables,
-            leaders,
-            lists,
-            cohort,
-            returning,
-            attributes,
-            protected,
-            first_days,
-            lets_join,
-            has_dates,
-            held: BTreeSet::new(),
-        };
-        let days = other_days.with_visits(&problem.first_days, &problem.cohort);
-        for at in 0..problem.attributes.len() {
-            problem.attributes[at].banding = Banding::new(&problem, &problem.attributes[at], &days);
-        }
-        Ok(problem)
-    }
-
-    /// Whether classes depend on nothing but the traits of patients.
-    pub(super) fn has_only_traits(&self) -> bool {
-        self.protected.is_empty() && self.attributes.iter().all(|own| own.of_patient)
-    }
-
-    /// The least that a class must meet, if that differs. Classes grow beyond the plan's k to lower
-    /// the average risk, so the rarest patients may have smaller ones to keep their values.
-    pub(super) fn relaxed(&self, requirement: &Requirement) -> Option<Requirement> {
-        let (k, patients) = (requirement.k(), self.cohort.count() - self.returning.count());
-        // Once the risk has left only a few classes, each further one would undo that.
-        let are_few = 3 * k >= patients && k > 4 * self.settings.least_class();
-        let is_last_resort =
-            k >= patients || are_few && !self.attributes.iter().any(|own| own.is_needed);
-        let applies = self.protected.is_empty() && !is_last_resort;
-        applies.then(|| Requirement::new(self.settings.least_class().max(k / 3)))
-    }
-
-    /// Takes the records of waiting patients out of the tables.
-    pub(super) fn hold_back(&mut self, waiting: &BTreeSet<u32>) {
-        if waiting.is_empty() {
-            return;
-        }
-        for records in &mut self.cohort.records {
-            records.retain(|(event, _)| !waiting.contains(&self.cohort.patients[*event as usize]));
-        }
-        for (table, events) in self.tables.iter_mut().zip(&mut self.cohort.events) {
-            for (is_released, event) in table.released.iter_mut().zip(events) {
-                if *is_released && waiting.contains(&self.cohort.patients[*event as usize]) {
-                    (*is_released, *event) = (false, NONE);
-                }
-            }
-        }
-    }
-
-    /// The plan's models, with classes of `k` persons.
-    pub(super) fn requirement(&self, k: usize) -> Result<Requirement, TableError> {
-        let mut requirement = Requirement::new(k);
-        for (column, codes) in self.protected.iter().zip(self.sensitive_by_patient()) {
-            let mut table = vec![0; column.attribute.values];
-            codes.iter().filter(|code| **code != NONE).for_each(|code| table[*code as usize] += 1);
-            requirement
-                .protect(&self.settings.models, &column.attribute, table, column.unknown)
-                .map_err(|error| TableError::new(Trouble::Search(Box::new(error))))?;
-        }
-        Ok(requirement)
-    }
-
+impl RecodingProblem<'_> {
     /// Recodes all attributes but the one that is given up; `None` if even a single class fails.
     pub(super) fn solve(
         &self,
@@ -359,13 +219,6 @@ impl<'a> RecodingProblem<'a> {
         patients.iter().filter_map(latest).reduce(f64::min)
     }
 
-    /// Whether only lists show the attribute.
-    pub(super) fn is_listed(&self, attribute: &Attribute) -> bool {
-        attribute.columns.iter().all(|(table, column)| {
-            self.lists[*table].as_ref().is_some_and(|list| list.column == *column)
-        })
-    }
-
     /// Parts the events with a list from those without. If either kind is rare, lists are emptied.
     fn split_empty(
         &self,
@@ -464,14 +317,6 @@ impl<'a> RecodingProblem<'a> {
         persons
     }
 
-    pub(super) fn sensitive_by_patient(&self) -> Vec<Vec<u32>> {
-        let Cohort { events, patients, persons, .. } = &self.cohort;
-        let patient = |event: &u32| patients.get(*event as usize).copied().unwrap_or(NONE);
-        let codes =
-            |c: &SensitiveColumn| c.by_owner(events[c.table].iter().map(patient), persons.len());
-        self.protected.iter().map(codes).collect()
-    }
-
     fn is_new(&self, patient: u32) -> bool {
         self.returning.class(patient as usize).is_none() && !self.held.contains(&patient)
     }
@@ -534,23 +379,6 @@ impl<'a> RecodingProblem<'a> {
 }
 
 impl RecodingSolution {
-    fn suppressed(problem: &RecodingProblem<'_>) -> RecodingSolution {
-        let recoded = problem.attributes.iter().map(|attribute| RecodedAttribute {
-            labels: vec![(attribute.scale.suppressed().to_owned(), 1.0)],
-            items: vec![0; attribute.entries.nodes.len()],
-            emptied: HashSet::default(),
-        });
-        let classes = vec![0; problem.cohort.patients.len()];
-        RecodingSolution {
-            recoded: recoded.collect(),
-            classes,
-            sizes: Vec::new(),
-            refined: Vec::new(),
-            joining: BTreeMap::new(),
-            waiting: problem.held.clone(),
-        }
-    }
-
     /// Gives newcomers the labels of the classes that they join. Returns their events by group.
     fn admit(
         &mut self,
@@ -571,73 +399,5 @@ impl RecodingSolution {
         }
         self.waiting.extend(&grouping.waiting);
         events
-    }
-
-    fn refine(&mut self, classes: &[Vec<u32>]) {
-        self.refined = self.classes.iter().map(|class| both(1, u64::from(*class) + 1)).collect();
-        for (number, class) in (1..).zip(classes) {
-            for event in class.iter().map(|event| *event as usize) {
-                self.refined[event] = both(self.refined[event], number);
-            }
-        }
-    }
-
-    /// With the patients who have left, the class has at least `least` persons.
-    fn add_class(&mut self, cohort: &Cohort, events: &[u32], least: usize) {
-        events.iter().for_each(|event| self.classes[*event as usize] = self.sizes.len() as u32);
-        let same_person =
-            |a: &u32, b: &u32| cohort.person_of_event(*a) == cohort.person_of_event(*b);
-        self.sizes.push(events.chunk_by(same_person).count().max(least) as u64);
-    }
-
-    /// The figures of the classes over all tables.
-    pub(super) fn joined(&self, problem: &RecodingProblem<'_>) -> Joined {
-        let required = required_class(problem.settings.privacy);
-        Joined {
-            parts: problem
-                .tables
-                .iter()
-                .filter(|table| table.has_quasi_identifiers())
-                .map(|table| table.file.clone())
-                .collect(),
-            patients: (problem.cohort.count() - self.waiting.len()) as u64,
-            classes: self.sizes.len() as u64,
-            min_class: self.sizes.iter().copied().min().unwrap_or(0),
-            below: self.sizes.iter().filter(|size| Some(**size) < required).sum(),
-            required,
-        }
-    }
-}
-
-impl RecodedAttribute {
-    pub(super) fn text(&self, item: usize) -> &str {
-        &self.labels[self.items[item] as usize].0
-    }
-
-    /// Gives a patient a label of an earlier delivery.
-    fn adopt(&mut self, attribute: &Attribute, patient: u32, label: &str) {
-        self.items[patient as usize] = self.labels.len() as u32;
-        self.labels.push((label.to_owned(), label_loss(attribute, patient, label)));
-    }
-
-    /// Gives the item of this rank of each owner the label for `nodes`, at most `limit`.
-    fn label(
-        &mut self,
-        attribute: &Attribute,
-        nodes: impl Iterator<Item = u32>,
-        owners: &[u32],
-        rank: usize,
-        limit: Option<f64>,
-    ) {
-        let items = owners.iter().filter_map(|owner| attribute.items_of(*owner).nth(rank));
-        items.clone().for_each(|item| self.items[item] = self.labels.len() as u32);
-        if attribute.is_bounded() {
-            return self.labels.push(attribute.true_label(&Vec::from_iter(items)));
-        }
-        let nodes = Vec::from_iter(nodes);
-        let nodes = nodes.iter().copied();
-        let cells = nodes.clone().filter(|node| *node != Domain::ABSENT).count().max(1);
-        let loss = attribute.scale.domain.loss(nodes.clone()) / cells as f64;
-        self.labels.push((attribute.scale.label(nodes, limit), loss.min(1.0)));
     }
 }

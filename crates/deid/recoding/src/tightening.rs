@@ -21,8 +21,7 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid_core::assess::Knowledge;
-use medveil_deid_core::plan::Privacy;
+use medveil_deid_core::plan::{Knowledge, Privacy};
 use medveil_risk::{Breakdown, Omission};
 
 use super::models::asked;

@@ -5,10 +5,8 @@ use std::collections::BTreeSet;
 use std::ops::Not;
 
 use medveil_deid_core::account::Variable;
-use medveil_deid_core::assess::{
-    Analysis, Grade, Knowledge, LinkedFigure, Measurement, convention,
-};
-use medveil_deid_core::plan::{Plan, ReleaseModel};
+use medveil_deid_core::assess::{Analysis, Grade, LinkedFigure, Measurement, convention};
+use medveil_deid_core::plan::{Knowledge, Plan, ReleaseModel};
 use medveil_words::{Text, Words, counted, words};
 use serde::{Deserialize, Serialize};
 

@@ -1,9 +1,7 @@
 //! The level of a whole release under GB/T 42460-2023.
 
-use medveil_deid_core::assess::{
-    Context, Knowledge, Level, OverallRisk, Recipient, convention, level,
-};
-use medveil_deid_core::plan::ReleaseModel;
+use medveil_deid_core::assess::{Context, Level, OverallRisk, Recipient, convention, level};
+use medveil_deid_core::plan::{Knowledge, ReleaseModel};
 use medveil_words::{Words, words};
 use serde::Serialize;
 

@@ -1,6 +1,7 @@
 //! Divides the risks of a release into the one that its plan limits, and those beyond it.
 
-use medveil_deid_core::assess::{Grade, Knowledge};
+use medveil_deid_core::assess::Grade;
+use medveil_deid_core::plan::Knowledge;
 use medveil_words::{Text, Words, words};
 
 use crate::{Conclusion, NextStep, Report, Warning, knowledge, percent_found};

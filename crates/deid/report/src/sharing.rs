@@ -1,6 +1,6 @@
 //! The one line that answers "may I share this release?". It restates the [`Conclusion`].
 
-use medveil_deid_core::assess::Knowledge;
+use medveil_deid_core::plan::Knowledge;
 use medveil_words::{Text, Words, counted};
 
 use crate::{Conclusion, Document, Draft, NextStep, Report, Verdict};

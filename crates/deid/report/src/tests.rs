@@ -241,7 +241,8 @@ fn the_page_needs_nothing_from_elsewhere() {
 
 /// The document on a run in which `guess` of the patients are found by the named columns.
 fn measured(report: &Report, guess: f64) -> Document {
-    use medveil_deid_core::assess::{Grade, Knowledge};
+    use medveil_deid_core::assess::Grade;
+    use medveil_deid_core::plan::Knowledge;
     let grade = Grade {
         knows: Knowledge::NamedColumns,
         guess,
@@ -270,7 +271,7 @@ fn first_page(document: &Document) -> String {
 
 #[test]
 fn a_release_without_demographics_is_judged_by_every_released_value() {
-    use medveil_deid_core::assess::Knowledge;
+    use medveil_deid_core::plan::Knowledge;
     let mut conclusion = measured(&run(&plan(ASKED), &small()), 0.01).conclusion.unwrap();
     (conclusion.knows, conclusion.guess) = (Knowledge::Demographics, None);
     assert_eq!(conclusion.sharing(), Sharing::Unmeasured);
@@ -281,7 +282,8 @@ fn a_release_without_demographics_is_judged_by_every_released_value() {
 
 #[test]
 fn a_refusal_advises_another_plan_only_if_that_can_help() {
-    use medveil_deid_core::assess::{Accuracy, Grade, Knowledge, PatientCount};
+    use medveil_deid_core::assess::{Accuracy, Grade, PatientCount};
+    use medveil_deid_core::plan::Knowledge;
     let mut report = run(&plan(ASKED), &small());
     let grade = measured(&report, 0.9).conclusion.unwrap().grades[0];
     let advice = |report: &Report, knows, count| {
@@ -379,7 +381,8 @@ fn the_first_page_has_the_verdict_the_pictures_and_the_signatures() {
 
 #[test]
 fn equal_risks_are_drawn_once_and_the_appendix_is_closed() {
-    use medveil_deid_core::assess::{Grade, Knowledge};
+    use medveil_deid_core::assess::Grade;
+    use medveil_deid_core::plan::Knowledge;
     let mut document = measured(&run(&plan(ASKED), &small()), 0.3);
     let grades = &mut document.conclusion.as_mut().unwrap().grades;
     for knows in [Knowledge::OneVisit, Knowledge::TwoDates, Knowledge::Everything] {

@@ -14,7 +14,8 @@
 //! demographics only the excess over one patient in each class is carried on.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid_core::assess::{Grade, Knowledge, Measurement};
+use medveil_deid_core::assess::{Grade, Measurement};
+use medveil_deid_core::plan::Knowledge;
 
 use crate::coverage::{Coverage, CoverageGap};
 

@@ -10,8 +10,8 @@
 use std::num::NonZeroUsize;
 
 use medveil_anonymity::fingerprint::both;
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Knowledge;
 
 use crate::event::{ColumnId, Event, EventDay, Fact, FactVisibility, STAY, values};
 use crate::hints::{HintColumns, HintModel, HintSource};

@@ -3,7 +3,7 @@
 //! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 //!
 //! A simulated recipient looks for each patient with several grades of
-//! [`Knowledge`](medveil_deid_core::assess::Knowledge). The recipient is *told* how each known fact
+//! [`Knowledge`](medveil_deid_core::plan::Knowledge). The recipient is *told* how each known fact
 //! reads in the release. No real recipient can do better with the same columns, so the measure
 //! needs to know nothing about the methods that made the release. Only the date shift stays secret,
 //! if the plan relies on that.
@@ -24,6 +24,7 @@
 //! | `derived`, `kinship` | what derived columns give back; what related patients tell |
 //! | `views`, `search`, `matching` | what each grade sees of a patient; the search for them |
 //! | `coverage`, `cumulative` | what a delivery lacks of earlier ones; the risk of them all |
+//! | `joined_classes` | the plan's k over joined tables and releases |
 //! | `usefulness`, `account` | linked analyses before and after; the outcome of each value |
 //!
 //! Recoding depends on these figures, and a release must be repeatable. So they use only arithmetic
@@ -41,6 +42,7 @@ mod guide;
 mod headcount;
 mod hints;
 mod history;
+mod joined_classes;
 mod kinship;
 mod labels;
 mod layout;
@@ -68,6 +70,7 @@ pub use coverage::Coverage;
 pub use cumulative::{Attendance, ClassShares, CumulativeRisk};
 pub use guide::Guide;
 pub use history::{Arrival, Membership};
+pub use joined_classes::Views;
 pub use layout::{Column, ColumnMarks, Grain, Layout, Role, Topic};
 pub use linker::{Breakdown, Linker, Omission, Place, TableSample};
 pub use reader::Reader;

@@ -10,9 +10,9 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 use medveil_anonymity::fingerprint::both;
 use medveil_deid_core::account::Entry;
-use medveil_deid_core::assess::{Grade, Knowledge, LinkedFigure, Measurement, convention};
+use medveil_deid_core::assess::{Grade, LinkedFigure, Measurement, convention};
 use medveil_deid_core::pipeline;
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::plan::{Knowledge, Plan};
 use medveil_deid_core::study::Study;
 use medveil_schema::Schema;
 

@@ -9,8 +9,9 @@ use std::convert::Infallible;
 use std::num::NonZeroUsize;
 
 use medveil_anonymity::fingerprint::both;
-use medveil_deid_core::assess::{Grade, Knowledge};
+use medveil_deid_core::assess::Grade;
 use medveil_deid_core::pipeline::{self, Width};
+use medveil_deid_core::plan::Knowledge;
 
 use crate::calendar::PossibleShifts;
 use crate::echo::ClueSet;

@@ -1,10 +1,10 @@
 use std::num::NonZeroUsize;
 
 use medveil_anonymity::fingerprint::spread;
-use medveil_deid_core::assess::{Analysis, Knowledge, Measurement};
+use medveil_deid_core::assess::{Analysis, Measurement};
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Knowledge, Plan, builtin};
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_schema::ValueType;
 

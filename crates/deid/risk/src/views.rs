@@ -1,8 +1,8 @@
 //! What a recipient with some knowledge compares, when looking for a patient in the release.
 
 use medveil_anonymity::fingerprint::both;
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Knowledge;
 
 use crate::event::{ColumnId, Event, EventDay, Fact, FactVisibility, VisitLikeness};
 use crate::history::{PatientHistory, Population};

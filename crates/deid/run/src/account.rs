@@ -7,11 +7,11 @@ use medveil_deid_core::account::{
     Difference, Entry, Holder, Outcomes, Unit, Variable, is_unwanted,
 };
 use medveil_deid_core::action::Change;
-use medveil_deid_core::assess::{Assessor, Knowledge, Spec};
+use medveil_deid_core::assess::{Assessor, Spec};
 use medveil_deid_core::flat;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::needs::{Calendar, NamedItem, Needs, Precision};
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::plan::{Knowledge, Plan};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_intake::request::Request;
 use medveil_intake::source::Source;

@@ -2,7 +2,7 @@
 
 use medveil_errors::Message;
 
-use crate::verify::Check;
+use crate::integrity::verification::Check;
 
 impl Check {
     /// The statement for people. Programs match [`what`](Check::what), which never changes.

@@ -3,11 +3,12 @@
 use std::io::{self, Read};
 use std::path::Path;
 
-use medveil_deid_core::assess::{Knowledge, person};
+use medveil_deid_core::assess::person;
 use medveil_deid_core::cell::identity;
 use medveil_deid_core::csv::encoding::note_text;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Knowledge;
 use medveil_deid_core::text_issues::TextIssue;
 use medveil_errors::io_error;
 use medveil_intake::discovery::open_content;

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::action::Site;
-use medveil_deid_core::assess::{Earlier, EarlierRelease, Views};
+use medveil_deid_core::assess::{Earlier, EarlierRelease};
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::loss::Loss;
@@ -29,13 +29,14 @@ use medveil_intake::request::Request;
 use medveil_intake::source::{open, parts};
 use medveil_platform::paths;
 use medveil_report::{FileReport, Warning};
+use medveil_risk::Views;
 use medveil_schema::Table;
 use medveil_table::Tie;
 use medveil_words::Words;
 use serde::{Deserialize, Serialize};
 
+use crate::integrity::Integrity;
 use crate::linked::{LinkedTable, PatientComparison};
-use crate::verify::verify;
 
 /// The earlier releases that were read.
 pub(super) struct EarlierReleases {
@@ -208,20 +209,14 @@ fn read(
 ) -> Result<VerifiedRelease, DatasetError> {
     let path = folder.join("receipt.json");
     let silent = Job { progress: &|_| {}, ..*job };
-    let verification = verify(&path, None, &silent)?;
-    if let Some(failed) = verification.checks.iter().find(|check| !check.holds) {
+    let Integrity { receipt, plan, result, .. } = Integrity::check(&path, &silent)?;
+    if let Some(failed) = result.checks.iter().find(|check| !check.holds) {
         let difference = failed.difference.clone().unwrap_or_else(|| Message::verbatim(""));
         return Err(fault(
             folder,
             phrase!("check `{}` failed: {}", "未通过核验“{}”：{}", failed.title(), difference),
         ));
     }
-    let shown = path.display().to_string();
-    let text = std::fs::read_to_string(&path)
-        .map_err(|error| DatasetError::File { file: shown.clone(), error })?;
-    let receipt = Receipt::parse(&text)
-        .map_err(|error| DatasetError::Receipt { file: shown.clone(), error })?;
-    let plan = receipt.plan().map_err(|error| DatasetError::Receipt { file: shown, error })?;
     let study = Study::new(key, &receipt.study, receipt.suite, None);
     let contradictions = receipt.contradictions_under(key, &study);
     // An earlier release may have had another seed, and another list of known people.

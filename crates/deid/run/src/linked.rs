@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use medveil_deid_core::assess::{Earlier, Joined, Views};
+use medveil_deid_core::assess::{Earlier, Joined};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::loss::Loss;
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::Knows;
 use medveil_report::FileReport;
+use medveil_risk::Views;
 use medveil_table::{Spread, fingerprint_in};
 use serde::{Deserialize, Serialize};
 

@@ -2,13 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid_core::assess::{
-    Accuracy, Analysis, Grade, Knowledge, Measurement, PatientCount, convention, required_class,
-};
+use medveil_deid_core::assess::{Accuracy, Analysis, Grade, Measurement, PatientCount, convention};
 use medveil_deid_core::confirmation::Unconfirmed;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::model::{Model, ModelKind};
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::plan::{Knowledge, Plan, required_class};
 use medveil_intake::format::Format;
 use medveil_intake::formats::cda;
 use medveil_intake::request::Request;

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use medveil_deid_core::action::Change;
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::extract::{Extract, Notice};
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::plan::{Knowledge, Plan};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::study::Study;
 use medveil_drafting::check::objections;

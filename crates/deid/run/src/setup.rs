@@ -19,6 +19,7 @@ use medveil_deid_core::study::{Handover, MasterKey, RecordPlace, Study};
 use medveil_deid_core::utility::Task;
 use medveil_errors::Coded;
 use medveil_intake::key_file::{self, KeyFileError};
+use medveil_intake::patient_table::with_patients;
 use medveil_persons::register::{Finding, Register};
 use medveil_schema::Schema;
 use medveil_study::registered;
@@ -133,7 +134,7 @@ impl RunOptions {
             Some(path) => key_file::read(path)?,
             None => MasterKey::from_bytes(*random()?),
         };
-        let key = key_file::with_patients(key, self.patients.as_deref())?;
+        let key = with_patients(key, self.patients.as_deref())?;
         let Some(path) = &self.known else { return Ok(key) };
         let unreadable = |error| SetupError::KnownList { path: path.clone(), error };
         Ok(key.with_known(crate::open_known_list(path).map_err(unreadable)?))

@@ -6,7 +6,7 @@ use medveil_identifiers::code::calendar::Date;
 
 use crate::cells::Cells;
 use crate::dates;
-use crate::model::Column;
+use crate::model::{Column, placeholders};
 
 pub(crate) struct BlockDates<'a> {
     /// The text and the day of each code.
@@ -22,6 +22,6 @@ impl<'a> BlockDates<'a> {
     pub(crate) fn new(column: &Column, block: &'a dyn Cells, at: usize) -> Self {
         let (texts, codes) = block.dictionary(at);
         let days = texts.iter().map(|text| dates::day_of(column.value_type, text.trim())).collect();
-        BlockDates { texts, days, codes, placeholders: dates::placeholders(column) }
+        BlockDates { texts, days, codes, placeholders: placeholders(column) }
     }
 }

@@ -8,8 +8,6 @@ use medveil_identifiers::kind::{Class, Kind};
 use medveil_words::Text;
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Column, Table};
-
 /// A grant needs all classes of a variable, and all of its table. If neither has any, the variable
 /// is unclassified, and needs every class.
 pub type VariableClasses = BTreeSet<VariableClass>;
@@ -203,31 +201,10 @@ impl CodeMeaning {
     }
 }
 
-impl Table {
-    /// Removes what only referrals and mappings read. Its codes are values from the source.
-    pub fn clear_entries(&mut self) {
-        self.entries = None;
-        self.codes.clear();
-        self.belongs_to.clear();
-    }
-}
-
 impl VariableClass {
     /// Whether such data need more care than the rest, and must never lose their class.
     pub fn is_guarded(self) -> bool {
         matches!(self, VariableClass::Restricted | VariableClass::Genomics)
-    }
-}
-
-impl Column {
-    /// Whether it is confirmed with its classes, so that nothing about it is inferred any more.
-    pub fn is_described(&self) -> bool {
-        self.is_confirmed() && self.data_class.is_some()
-    }
-
-    /// Whether the entry itself has this clinical role.
-    pub fn states(&self, role: ClinicalRole) -> bool {
-        self.clinical_role.as_ref().is_some_and(|roles| roles.contains(&role))
     }
 }
 

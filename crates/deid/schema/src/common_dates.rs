@@ -9,8 +9,9 @@ use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::Kind;
 
 use crate::dates::is_placeholder;
-use crate::model::{Column, ValueType};
+use crate::model::Column;
 use crate::sample::Map;
+use crate::value_type::ValueType;
 
 /// A day with fewer patients is never common.
 const FEWEST_PATIENTS: u64 = 5;

@@ -2,8 +2,8 @@
 
 use medveil_identifiers::code::calendar::{Date, Local, Order, Orders, Precision};
 
-use crate::model::{Column, ValueType};
 use crate::text::{count_digits, integer, number};
+use crate::value_type::ValueType;
 
 /// The day in a cell. An ambiguous date is read in its first possible order. Plain numbers count
 /// only in the form `20240131`.
@@ -145,11 +145,6 @@ pub fn is_placeholder(day: Date) -> bool {
             | (2050 | 2099 | 2100, 1, 1)
             | (2079, 6, 6)
     )
-}
-
-/// The days that the source dictionary lists as a column's own placeholders.
-pub fn placeholders(column: &Column) -> Vec<Date> {
-    column.placeholders.iter().filter_map(|text| day(text)).collect()
 }
 
 /// The day in a cell of a column of dates. A number of days counts from 1970, whatever its epoch.

@@ -8,8 +8,6 @@ use medveil_errors::{Message, message};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::model::{Schema, Table};
-
 /// Statements that overrule detection. Whatever they leave open is detected.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -161,30 +159,6 @@ impl StatedLayout {
     }
 }
 
-impl Table {
-    /// Whether the entry only says how to read or name its file, and so describes no table yet.
-    pub fn is_layout_only(&self) -> bool {
-        let is_stated = self.name.is_some() || !self.layout.is_empty();
-        if !is_stated || !self.columns.is_empty() {
-            return false;
-        }
-        let bare = Table {
-            file: self.file.clone(),
-            name: self.name.clone(),
-            layout: self.layout.clone(),
-            ..Table::default()
-        };
-        *self == bare
-    }
-}
-
-impl Schema {
-    /// The entries that describe a table.
-    pub fn described_tables(&self) -> Vec<Table> {
-        self.tables().iter().filter(|table| !table.is_layout_only()).cloned().collect()
-    }
-}
-
 impl FromStr for CellRange {
     type Err = &'static str;
 
@@ -243,6 +217,7 @@ fn corner(text: &str) -> Option<(Option<u32>, Option<u32>)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::{Schema, Table};
 
     #[test]
     fn ranges_are_written_as_in_a_spreadsheet() {

@@ -28,7 +28,8 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `model` | the schema and its file |
+//! | `model`, `value_type`, `relations` | the schema and its file |
+//! | `queries` | what follows from its entries |
 //! | `variables` | reads and writes the variables that are no columns |
 //! | `spelling`, `forms` | respelt headers and changed values in a later export |
 //! | `cells`, `sample` | a block of rows; a bounded sample of distinct values |
@@ -67,8 +68,10 @@ pub mod model;
 mod note_days;
 pub mod parts;
 mod period;
+mod queries;
 mod record_pages;
 mod records;
+mod relations;
 pub mod renamed;
 pub mod roles;
 pub mod sample;
@@ -76,6 +79,7 @@ pub mod screen;
 mod spelling;
 mod stay;
 pub mod text;
+mod value_type;
 pub mod variables;
 
 pub use cells::Cells;
@@ -90,10 +94,8 @@ pub use index::{Index, Indexer};
 pub use joins::Join;
 pub use layout::{CellRange, Header, Inclusion, StatedLayout};
 pub use link_counts::BrokenLink;
-pub use losses::AcceptedLoss;
-pub use model::{
-    Column, DatePrecision, Schema, SchemaError, Table, ValueType, split_extension, table_name,
-};
+pub use model::AcceptedLoss;
+pub use model::{Column, Schema, SchemaError, Table, split_extension, table_name};
 pub use period::Period;
 pub use record_pages::{Page, PageStore};
 pub use records::{PatientRecord, PatientRecords};
@@ -102,3 +104,4 @@ pub use roles::{ColumnRoles, KnownAs, Role};
 pub use spelling::{header_family, header_key, match_headers};
 pub use stay::StayEnds;
 pub use text::is_snomed;
+pub use value_type::{DatePrecision, ValueType};

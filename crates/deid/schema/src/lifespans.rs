@@ -11,9 +11,11 @@ use medveil_identifiers::kind::Kind;
 use crate::block_dates::BlockDates;
 use crate::block_patients::BlockPatients;
 use crate::cells::Cells;
-use crate::model::{Column, Table, ValueType};
+use crate::model::{Column, Table};
 use crate::sample::Map;
-use crate::{dates, screen, text};
+use crate::text::units_per_year;
+use crate::value_type::ValueType;
+use crate::{dates, text};
 
 /// What the rows so far tell of each patient's age, by the hash of the patient.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -157,8 +159,8 @@ fn of_dates(column: &Column, dates: &BlockDates<'_>) -> Vec<Lifespan> {
 fn stated_ages(table: &Table, block: &dyn Cells, at: usize) -> Vec<Option<i16>> {
     let unit = table.columns[at].unit.as_deref();
     let per_year = match unit.and_then(|name| table.position(name)).filter(|units| *units != at) {
-        Some(units) => map_cells(block, units, screen::units_per_year),
-        None => vec![unit.and_then(screen::units_per_year); block.rows()],
+        Some(units) => map_cells(block, units, units_per_year),
+        None => vec![unit.and_then(units_per_year); block.rows()],
     };
     let ages = map_cells(block, at, youngest).into_iter().zip(per_year);
     let years = ages.map(|(age, per_year)| Some(age? / per_year.unwrap_or(1.0)));
@@ -191,7 +193,7 @@ fn youngest(cell: &str) -> Option<f64> {
     let cell = cell.trim().trim_start_matches(['[', '(', '-']);
     let end = cell.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(cell.len());
     let unit = cell[end..].trim();
-    Some(text::number(&cell[..end])? / screen::units_per_year(unit).unwrap_or(1.0))
+    Some(text::number(&cell[..end])? / units_per_year(unit).unwrap_or(1.0))
 }
 
 const UNKNOWN: Lifespan = Lifespan { birth: i16::MAX, born: i16::MAX, seen: 0, last: 0, stated: 0 };

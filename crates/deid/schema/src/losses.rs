@@ -2,20 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
-use crate::model::{Schema, Table};
-
-/// A person's decision to release without one file.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub struct AcceptedLoss {
-    /// The file's name in the input.
-    pub file: String,
-    /// Its size. A later export under the same name is another loss.
-    pub bytes: u64,
-    pub accepted_by: String,
-}
+use crate::model::{AcceptedLoss, Schema, Table};
 
 impl Schema {
     /// The accepted losses, sorted by file.

@@ -6,17 +6,18 @@ use std::ops::Not;
 
 use medveil_errors::{Coded, Message, parser_error, phrase};
 use medveil_identifiers::cell;
-use medveil_identifiers::code::calendar::Order;
+use medveil_identifiers::code::calendar::{Date, Order};
 use medveil_identifiers::kind::{Class, Kind};
 use serde::{Deserialize, Serialize};
 
 use crate::clinical::{ClinicalCodes, ClinicalRoles, EntryType, VariableClasses};
+use crate::dates::day;
 use crate::evidence::Assessment;
 use crate::forms::Form;
 use crate::layout::StatedLayout;
-use crate::losses::AcceptedLoss;
-use crate::meaning::{Derivation, RowUnit, Stability};
+use crate::relations::{Derivation, RowUnit, Stability};
 use crate::roles::{KnownAs, Role};
+use crate::value_type::{DatePrecision, ValueType};
 use crate::variables::{Notation, Place};
 
 /// The model of all tables of a run.
@@ -208,61 +209,6 @@ pub struct Column {
     /// The description for the data dictionary.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
-}
-
-/// How the values of a column are written.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ValueType {
-    /// Anything. Each cell is judged by itself.
-    #[default]
-    Mixed,
-    /// Measurements, counts and scores.
-    Number,
-    /// Codes and keys.
-    Code,
-    /// Terms from a list, such as the names of codes.
-    Category,
-    /// Typed text.
-    Text,
-    /// Dates in any spelling.
-    Date,
-    /// Dates of six digits: `240131`.
-    ShortDate,
-    /// Dates that fall on the first or last day of a month.
-    Month,
-    /// Calendar years.
-    Year,
-    /// The month or day of a date, in a column of its own.
-    DatePart,
-    /// Days since an unknown epoch.
-    DayNumber,
-    /// Seconds or milliseconds since 1970.
-    UnixTime,
-    /// Times of day.
-    Time,
-    /// Published data, such as a vocabulary. Only the residual check applies.
-    Public,
-    /// A week, month or quarter with its year, in any order: `2023Q2`, `041968`.
-    Period,
-    /// Codes of small areas, such as census tracts. They cannot be made coarser.
-    Area,
-    /// Typed clinical text. A cell in which the text cleaner finds anything counts as free text.
-    Narrative,
-    /// Dates as years with a fraction: `2008.672`.
-    DecimalYear,
-}
-
-/// How precisely a source knows the dates of a column.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum DatePrecision {
-    /// The day is true.
-    Day,
-    /// The day is filled in, such as the 15th. A secret shift moves it by whole months.
-    Month,
-    /// The day and month are filled in, such as 1 July. A secret shift moves them by whole years.
-    Year,
 }
 
 /// Why a schema cannot be used.
@@ -462,7 +408,7 @@ impl Schema {
                 return Err(SchemaError::UnknownColumn(table.file.clone(), name.clone()));
             }
             for column in &table.columns {
-                if crate::dates::placeholders(column).len() < column.placeholders.len() {
+                if placeholders(column).len() < column.placeholders.len() {
                     return Err(SchemaError::Placeholder(table.qualify(&column.name)));
                 }
                 let Some(key) = &column.key else { continue };
@@ -631,3 +577,19 @@ const PREAMBLE: &str = "\
 # 源数据字典。请用 `medveil review` 确认，再交给 `deid --schema`。
 # `key` 相同的列相互关联；没有 `kind` 的列视为研究内容。
 ";
+
+/// The days that the source dictionary lists as a column's own placeholders.
+pub fn placeholders(column: &Column) -> Vec<Date> {
+    column.placeholders.iter().filter_map(|text| day(text)).collect()
+}
+
+/// A person's decision to release without one file.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub struct AcceptedLoss {
+    /// The file's name in the input.
+    pub file: String,
+    /// Its size. A later export under the same name is another loss.
+    pub bytes: u64,
+    pub accepted_by: String,
+}

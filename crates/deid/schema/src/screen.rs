@@ -6,11 +6,12 @@ use medveil_detect::{answers, header_kind, hidden_identifier};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::{cell, pattern};
 
-pub use medveil_notes::has_coordinates;
-
 use crate::header::Header;
-use crate::model::{Column, ValueType};
+use crate::model::Column;
+use crate::value_type::ValueType;
 use crate::{dates, text};
+
+pub use medveil_notes::has_coordinates;
 
 /// The kind of a cell that does not belong in its column, among the kinds that matter.
 pub fn stray(column: &Column, cell: &str, matters: impl Fn(&Kind) -> bool) -> Option<Kind> {
@@ -186,18 +187,6 @@ pub fn is_range(cell: &str) -> bool {
     let ends = cell.split_once(['-', '~', '–']);
     let ends = ends.and_then(|(low, high)| end(low.trim()).zip(end(high.trim())));
     ends.is_some_and(|(low, high)| low < high && high <= 20 * low)
-}
-
-/// How many of a unit of age make a year.
-pub fn units_per_year(unit: &str) -> Option<f64> {
-    Some(match unit.trim().to_lowercase().trim_end_matches('s') {
-        "year" | "yr" | "y" | "a" | "岁" | "周岁" | "年" => 1.0,
-        "month" | "mon" | "mo" | "m" | "月" | "个月" => 12.0,
-        "week" | "wk" | "w" | "周" => 52.17,
-        "day" | "dy" | "d" | "天" | "日" => 365.24,
-        "hour" | "hr" | "h" | "小时" => 8765.0,
-        _ => return None,
-    })
 }
 
 #[cfg(test)]

@@ -41,12 +41,8 @@ pub fn is_measurement(text: &str) -> bool {
         || figures.contains(['.', ','])
             && figures.matches('.').count() <= 2
             && longest_number(figures) <= 5;
-    number(text).is_some()
-        || !figures.is_empty()
-            && is_short
-            && unit.len() <= 10
-            && count_digits(unit) <= 1
-            && !unit.contains(' ')
+    let is_unit = unit.len() <= 10 && count_digits(unit) <= 1 && !unit.contains(' ');
+    !figures.is_empty() && is_short && is_unit || number(text).is_some()
 }
 
 /// Whether a text has the form of a serial number, and enough digits to tell people apart.
@@ -190,4 +186,16 @@ pub fn is_snomed(text: &str) -> bool {
         rotation + if (a < 5) == (b < 5) { 0 } else { 5 }
     });
     product == 0
+}
+
+/// How many of a unit of age make a year.
+pub fn units_per_year(unit: &str) -> Option<f64> {
+    Some(match unit.trim().to_lowercase().trim_end_matches('s') {
+        "year" | "yr" | "y" | "a" | "岁" | "周岁" | "年" => 1.0,
+        "month" | "mon" | "mo" | "m" | "月" | "个月" => 12.0,
+        "week" | "wk" | "w" | "周" => 52.17,
+        "day" | "dy" | "d" | "天" | "日" => 365.24,
+        "hour" | "hr" | "h" | "小时" => 8765.0,
+        _ => return None,
+    })
 }

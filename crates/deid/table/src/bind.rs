@@ -3,11 +3,11 @@
 use std::ops::{Deref, DerefMut};
 
 use medveil_deid_core::action::{Cell, Change, Effect, GENERALIZE, Secret};
-use medveil_deid_core::assess::{ColumnSpec, Knowledge, Spec, Whose};
+use medveil_deid_core::assess::{ColumnSpec, Spec, Whose};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::persons::SubjectColumn;
-use medveil_deid_core::plan::{Knows, Plan};
+use medveil_deid_core::plan::{Knowledge, Knows, Plan};
 use medveil_deid_core::study::Study;
 use medveil_schema::meaning::RowUnit;
 use medveil_schema::{ColumnRoles, KnownAs};

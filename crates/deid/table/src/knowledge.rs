@@ -70,7 +70,7 @@ pub(crate) fn marks(terms: &Terms<'_>, binding: &Binding) -> Vec<ColumnMarks> {
         is_unconfirmed: !column.is_confirmed(),
         is_sparse: binding.is_sparse(at),
         is_label_sparse: binding.is_sparse(at) && !terms.plan.recodes_locally(),
-        placeholders: medveil_schema::dates::placeholders(column),
+        placeholders: medveil_schema::model::placeholders(column),
         derived_from: derived_from(binding, at, column),
         is_overruled: column.is_derived() && column.is_overruled(),
         is_expendable_score: derived_from(binding, at, column).is_some()

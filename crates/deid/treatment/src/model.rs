@@ -12,7 +12,7 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::Study;
-use medveil_schema::screen::units_per_year;
+use medveil_schema::text::units_per_year;
 use medveil_schema::{Column, Table, ValueType};
 
 use crate::actions::{ages, calendar, dates, keys, redacted, wrapped};

@@ -5,8 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid_core::assess::required_class;
-use medveil_deid_core::plan::{Circumstance, Plan, Strength, builtin};
+use medveil_deid_core::plan::{Circumstance, Plan, Strength, builtin, required_class};
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::exposure::{self, Exposure};
 use medveil_ledger::state::parameters::NEWEST_RULES;

@@ -4,10 +4,7 @@ use std::collections::BTreeSet;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Html, html};
-use medveil_deid_core::{
-    assess,
-    plan::{Plan, builtin},
-};
+use medveil_deid_core::plan::{self, Plan, builtin};
 use medveil_ledger::{
     ContractId, Digest, ObjectRef,
     answer_rules::{AnswerPlan, Preset},
@@ -202,7 +199,7 @@ pub(super) async fn assumptions(visit: &Visit, contract: &Record<Contract>) -> R
 
 /// The same in words. Unless the contract states assumptions, those of its plan apply.
 pub(super) fn premises(look: &Look, stated: Option<Assumptions>, plan: Option<&Plan>) -> Html {
-    let of_plan = plan.map(|plan| medveil_report::knowledge(assess::Knowledge::assumed_by(plan)));
+    let of_plan = plan.map(|plan| medveil_report::knowledge(plan::Knowledge::assumed_by(plan)));
     let known = stated.map(|stated| known(look, stated.knows));
     let facts = [
         (

@@ -2,12 +2,10 @@
 //! committee before it votes.
 
 use maud::{Html, html};
-use medveil_deid_core::assess::Knowledge;
-use medveil_ledger::{
-    ContractId,
-    state::request::{Request, RequestStatus},
-    terms::Terms,
-};
+use medveil_deid_core::plan::Knowledge;
+use medveil_ledger::ContractId;
+use medveil_ledger::state::request::{Request, RequestStatus};
+use medveil_ledger::terms::Terms;
 use medveil_protocol::{
     CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, ReleasePreview, build,
 };
@@ -15,11 +13,9 @@ use medveil_report::{Statement, knowledge};
 
 use super::releases::{assuming, percent};
 use super::statement::{self, Handover};
-use crate::{
-    names::Names,
-    parts,
-    visit::{Look, Visit, part},
-};
+use crate::names::Names;
+use crate::parts;
+use crate::visit::{Look, Visit, part};
 
 /// The preview of this node's datasets. Only its own staff get one.
 pub(super) async fn before_signing(

@@ -1,41 +1,33 @@
 //! Releases, and the accesses to them.
 
-use axum::{Router, extract::Path, response::Response, routing::get};
+use axum::Router;
+use axum::extract::Path;
+use axum::response::Response;
+use axum::routing::get;
 use futures::{StreamExt as _, stream};
 use maud::{Html, html};
-use medveil_deid_core::assess::Knowledge;
-use medveil_ledger::{
-    ObjectRef,
-    state::{
-        access::Access,
-        destruction::Destruction,
-        release::{Figures, Release},
-        request::Request,
-    },
-};
+use medveil_deid_core::plan::Knowledge;
+use medveil_ledger::ObjectRef;
+use medveil_ledger::state::access::Access;
+use medveil_ledger::state::destruction::Destruction;
+use medveil_ledger::state::release::{Figures, Release};
+use medveil_ledger::state::request::Request;
 use medveil_protocol::{Event, List, Record};
 use medveil_report::knowledge;
 use medveil_words::{Text, words};
 use tokio::time::Instant;
 
-use super::{
-    catalogue,
-    citation::Citation,
-    downloads, freezes,
-    ledger::evidence,
-    projects,
-    requests::purposes,
-    statement::{self, Handover},
-    trail::entries,
-};
-use crate::{
-    Console,
-    names::Names,
-    parts::{self, Tone},
-    signing::unreadable,
-    titles,
-    visit::{Fault, Look, Visit, part},
-};
+use super::citation::Citation;
+use super::ledger::evidence;
+use super::requests::purposes;
+use super::statement::{self, Handover};
+use super::trail::entries;
+use super::{catalogue, downloads, freezes, projects};
+use crate::names::Names;
+use crate::parts::{self, Tone};
+use crate::signing::unreadable;
+use crate::visit::{Fault, Look, Visit, part};
+use crate::{Console, titles};
 
 pub(super) fn routes() -> Router<Console> {
     Router::new()

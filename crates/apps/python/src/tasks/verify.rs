@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use medveil_run::key_file;
+use medveil_run::with_patients;
 use medveil_run::{self as dataset, RawData, Verification};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -30,7 +31,7 @@ impl Run for Verify {
         let key = self.key.as_deref().map(key_file::read_to_look_up).transpose()?;
         let key = key.map(|key| with_known(key, self.known.as_deref())).transpose()?;
         let patients = self.patients.as_deref();
-        let key = key.map(|key| key_file::with_patients(key, patients)).transpose()?;
+        let key = key.map(|key| with_patients(key, patients)).transpose()?;
         let seed = self.seed.as_deref().map(seed).transpose()?;
         let raw = key.as_ref().map(|key| RawData {
             inputs: inputs.paths(),

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid_core::assess::{Grade, Knowledge};
+use medveil_deid_core::assess::Grade;
+use medveil_deid_core::plan::Knowledge;
 use medveil_report::{
     Conclusion, Document, FileReport, IDENTIFIERS_REMOVED, Item, LocalRecoding, NextStep, Report,
     Verdict, Warning, knowledge, of_hundred, percent_found,

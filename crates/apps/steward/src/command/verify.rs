@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use medveil_errors::message;
 use medveil_run::key_file;
+use medveil_run::with_patients;
 use medveil_run::{self as dataset, Check, RawData, ValueCounts, Verification};
 use serde::Serialize;
 use serde_json::json;
@@ -26,7 +27,7 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
         args.key.as_deref().map(key_file::read_to_look_up).transpose().map_err(Failure::invalid)?;
     let known = args.known.as_deref();
     let key = key.map(|key| super::known::beside(key, known, console)).transpose()?;
-    let key = key.map(|key| key_file::with_patients(key, args.patients.as_deref()));
+    let key = key.map(|key| with_patients(key, args.patients.as_deref()));
     let key = key.transpose().map_err(Failure::invalid)?;
     let raw = key.as_ref().map(|key| RawData {
         inputs: &args.raw,

@@ -2,11 +2,10 @@
 //! dictionary decide what each of them may then hold.
 
 use medveil_deid_core::action::Change;
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::cell::{is_missing, same_header};
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::{Knows, Privacy};
+use medveil_deid_core::plan::{Knowledge, Knows, Privacy};
 use medveil_schema::{ColumnRoles, Role};
 use medveil_treatment::TableTreatment;
 use medveil_treatment::labels::{

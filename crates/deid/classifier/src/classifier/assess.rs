@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::kind::Kind;
 use medveil_schema::evidence::{Assessment, Clue, Topic};
-use medveil_schema::model::{Column, ValueType};
-use medveil_schema::text;
+use medveil_schema::model::Column;
+use medveil_schema::{ValueType, text};
 
 use super::unsupported;
 use super::weigh::{is_identifying, points};

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::name;
+use medveil_schema::ValueType;
 use medveil_schema::evidence::{Clue, Topic};
 use medveil_schema::header::compact;
-use medveil_schema::model::{Column, ValueType, table_name};
+use medveil_schema::model::{Column, table_name};
 
 use super::weigh::is_identifying;
 use super::words::words;

@@ -7,7 +7,8 @@ use medveil_identifiers::code::calendar::Date;
 use medveil_schema::common_dates::has_days;
 use medveil_schema::dates::{day_of, is_placeholder};
 use medveil_schema::header::Header;
-use medveil_schema::model::{Column, DatePrecision, ValueType};
+use medveil_schema::model::Column;
+use medveil_schema::{DatePrecision, ValueType};
 
 use crate::profile::ColumnProfile;
 

@@ -2,9 +2,8 @@
 //! patient's own admission, they are dates (45 CFR 164.514(b)(2)(i)(C)).
 
 use medveil_identifiers::kind::Kind;
-use medveil_schema::dates;
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
+use medveil_schema::{ValueType, dates};
 
 use super::readers::Candidate;
 use super::weigh::is_identifying;

@@ -3,8 +3,7 @@
 use medveil_identifiers::code::calendar::Date;
 use medveil_identifiers::kind::Kind;
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
-use medveil_schema::{dates, text};
+use medveil_schema::{ValueType, dates, text};
 
 use crate::draft::Verdict;
 use crate::profile::ColumnProfile;

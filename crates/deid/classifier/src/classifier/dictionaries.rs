@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use medveil_identifiers::kind::Kind;
+use medveil_schema::ValueType;
 use medveil_schema::evidence::Clue;
 use medveil_schema::header::compact;
-use medveil_schema::model::{Column, SchemaError, ValueType};
+use medveil_schema::model::{Column, SchemaError};
 
 use super::weigh;
 use crate::draft::{Draft, Field, Origin};

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use medveil_identifiers::kind::Kind;
+use medveil_schema::ValueType;
 use medveil_schema::evidence::Clue;
 use medveil_schema::header::{Header, family};
-use medveil_schema::model::ValueType;
 
 use super::weigh::{CLEAR, is_identifying, points};
 use crate::draft::{Verdict, is_record_number};

@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name::is_eastern;
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
-use medveil_schema::text;
+use medveil_schema::{ValueType, text};
 
 use crate::draft::{Draft, Field, Origin, Verdict};
 use crate::profile::ColumnProfile;

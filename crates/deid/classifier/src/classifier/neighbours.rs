@@ -4,9 +4,9 @@ use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name;
 use medveil_schema::evidence::Clue;
 use medveil_schema::header::Header;
-use medveil_schema::model::ValueType;
 use medveil_schema::sample::determines;
-use medveil_schema::{dates, screen, text};
+use medveil_schema::text::units_per_year;
+use medveil_schema::{ValueType, dates, text};
 
 use super::derived;
 use super::words::{lists, words};
@@ -161,7 +161,7 @@ impl Neighbours<'_> {
     fn age_unit(&mut self, at: usize) {
         let is_unit = |other: &usize| {
             (*other == at + 1 || self.headers[*other].has("age ageu 年龄"))
-                && self.profiles[*other].all(|unit| screen::units_per_year(unit).is_some())
+                && self.profiles[*other].all(|unit| units_per_year(unit).is_some())
                 && self.headers[*other].has(&words().age_unit)
         };
         if let Some(unit) = (0..self.verdicts.len()).find(is_unit) {

@@ -5,8 +5,7 @@
 
 use medveil_identifiers::kind::Kind;
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
-use medveil_schema::text;
+use medveil_schema::{ValueType, text};
 
 use super::{keeping, patients};
 use crate::draft::{Draft, Field, Origin, is_record_number};

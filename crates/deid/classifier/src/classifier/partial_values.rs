@@ -5,8 +5,7 @@ use std::num::NonZeroUsize;
 use medveil_identifiers::kind::Kind;
 use medveil_notes::has_coordinates;
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
-use medveil_schema::{dates, text};
+use medveil_schema::{ValueType, dates, text};
 
 use super::words::{lists, words};
 use crate::draft::Verdict;

@@ -4,9 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use medveil_identifiers::kind::{Class, Kind};
+use medveil_schema::ValueType;
 use medveil_schema::evidence::{Clue, Topic};
 use medveil_schema::header::compact;
-use medveil_schema::model::{ValueType, table_name};
+use medveil_schema::model::table_name;
 use medveil_schema::sample::{Map, Sample, determines};
 
 use super::words::words;

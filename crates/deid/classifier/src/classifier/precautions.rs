@@ -6,9 +6,8 @@
 use medveil_identifiers::kind::Kind;
 use medveil_schema::evidence::Clue;
 use medveil_schema::header::Header;
-use medveil_schema::model::ValueType;
 use medveil_schema::roles::KnownAs;
-use medveil_schema::text;
+use medveil_schema::{ValueType, text};
 
 use super::readers::Candidate;
 use super::words::{lists, words};

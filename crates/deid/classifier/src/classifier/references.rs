@@ -8,9 +8,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use medveil_identifiers::kind::Kind;
+use medveil_schema::ValueType;
 use medveil_schema::evidence::Clue;
 use medveil_schema::header::{Header, compact};
-use medveil_schema::model::ValueType;
 use medveil_schema::sample::Sample;
 
 use super::code_lists;

@@ -4,8 +4,8 @@
 //! joins. So it becomes a member of the patient's key. Long numbers of visits are found likewise.
 
 use medveil_identifiers::kind::Kind;
+use medveil_schema::ValueType;
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
 
 use super::words::{lists, words};
 use crate::draft::{Draft, Field, Origin, is_record_number};

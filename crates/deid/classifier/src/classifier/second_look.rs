@@ -9,8 +9,7 @@ use medveil_detect::{header_kind, hidden_identifier};
 use medveil_identifiers::dictionary;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
-use medveil_schema::{dates, text};
+use medveil_schema::{ValueType, dates, text};
 
 use super::readers::Candidate;
 use super::weigh::is_identifying;

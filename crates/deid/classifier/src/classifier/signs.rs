@@ -9,8 +9,7 @@ use std::collections::BTreeSet;
 use medveil_detect::hidden_identifier;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_schema::evidence::{Assessment, Clue};
-use medveil_schema::model::ValueType;
-use medveil_schema::text;
+use medveil_schema::{ValueType, text};
 
 use super::precautions::is_clinical;
 use super::readers::Candidate;

@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 
 use medveil_identifiers::kind::Kind;
+use medveil_schema::ValueType;
 use medveil_schema::evidence::{Clue, Topic};
 use medveil_schema::header::Header;
-use medveil_schema::model::ValueType;
 use medveil_schema::sample::{determines, mix};
 
 use super::words::words;

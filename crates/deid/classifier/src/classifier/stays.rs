@@ -5,8 +5,8 @@
 
 use medveil_identifiers::code::calendar::{Date, Order};
 use medveil_identifiers::kind::Kind;
-use medveil_schema::model::{Column, ValueType};
-use medveil_schema::{StayEnds, dates};
+use medveil_schema::model::Column;
+use medveil_schema::{StayEnds, ValueType, dates};
 
 use super::words::words;
 use crate::draft::{Draft, Field, Origin};

@@ -7,8 +7,7 @@
 use medveil_detect::hidden_identifier;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
-use medveil_schema::text;
+use medveil_schema::{ValueType, text};
 
 use super::readers::Candidate;
 use super::weigh::is_identifying;

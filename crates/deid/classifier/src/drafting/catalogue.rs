@@ -3,9 +3,10 @@
 //! Until a person has confirmed them, these roles only decide which figures a profile has.
 
 use medveil_identifiers::kind::Kind;
+use medveil_schema::ValueType;
 use medveil_schema::clinical::{ClinicalRole, ClinicalRoles, VariableClass, is_personal};
 use medveil_schema::header::has_word;
-use medveil_schema::model::{self, Table, ValueType, table_name};
+use medveil_schema::model::{self, Table, table_name};
 
 use super::by_column;
 use super::classes::VISIT;

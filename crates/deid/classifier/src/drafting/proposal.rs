@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use medveil_identifiers::cell;
 use medveil_identifiers::kind::Kind;
+use medveil_schema::ValueType;
 use medveil_schema::clinical::ClinicalRole::{self, *};
 use medveil_schema::clinical::{ClinicalRoles, VariableClasses, is_personal};
-use medveil_schema::model::{Column, Schema, Table, ValueType, table_name};
+use medveil_schema::model::{Column, Schema, Table, table_name};
 use medveil_schema::variables::Notation;
 
 use super::persons::{is_short_name_part, lists_other_people};

@@ -6,9 +6,8 @@
 use medveil_detect::answers::{asked, is_named, stated};
 use medveil_detect::{header_kind, hidden_identifier};
 use medveil_identifiers::kind::{Class, Kind};
-use medveil_schema::model::ValueType;
 use medveil_schema::screen::{can_be, is_false_address};
-use medveil_schema::{dates, text};
+use medveil_schema::{ValueType, dates, text};
 
 use crate::classifier;
 use crate::draft::Meaning;

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use medveil_detect::answers::asked;
 use medveil_identifiers::cell;
 use medveil_identifiers::kind::{Class, Kind};
-use medveil_schema::model::{Column, Table, ValueType};
+use medveil_schema::model::{Column, Table};
 use medveil_schema::roles::KnownAs;
-use medveil_schema::text;
 use medveil_schema::variables::{ItemCodes, Place};
+use medveil_schema::{ValueType, text};
 
 use super::survey::{ItemSample, LongColumns, Survey};
 use super::{has_meaning, item_kinds, named};

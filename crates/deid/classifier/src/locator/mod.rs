@@ -22,9 +22,9 @@ use std::collections::BTreeSet;
 
 use medveil_errors::{Message, message};
 use medveil_identifiers::kind::Kind;
-use medveil_schema::header_key;
-use medveil_schema::model::{Column, Table, ValueType};
+use medveil_schema::model::{Column, Table};
 use medveil_schema::variables::{ItemCodes, Notation, Place};
+use medveil_schema::{ValueType, header_key};
 
 use self::survey::{LongColumns, MOST_FIELDS, MOST_ITEMS};
 use crate::classifier;

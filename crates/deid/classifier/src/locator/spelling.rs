@@ -7,7 +7,7 @@
 use medveil_identifiers::code::calendar::Orders;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::number::Mark;
-use medveil_schema::screen::units_per_year;
+use medveil_schema::text::units_per_year;
 use medveil_schema::variables::Notation;
 
 use crate::draft::Draft;

@@ -9,8 +9,8 @@ use std::ops::AddAssign;
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
-use crate::assess::SUPPRESSED;
 use crate::cell::is_missing;
+use crate::effect::SUPPRESSED;
 use crate::job::Counts;
 use crate::kind::Kind;
 use crate::needs::Needs;

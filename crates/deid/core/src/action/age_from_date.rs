@@ -9,12 +9,12 @@ use std::fmt::Write as _;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, AgeDay, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads,
-    Refusal, Shape, Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
 use crate::code::calendar::Date;
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
+use crate::parameter::{AgeDay, Parameter, ParameterError, Shape};
+use crate::refusal::Refusal;
 
 /// Replaces a birth date by an age.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +26,7 @@ pub struct AgeFromDate {
 
 impl Default for AgeFromDate {
     fn default() -> Self {
-        AgeFromDate { at: super::AS_OF.to_owned(), top: 90 }
+        AgeFromDate { at: crate::parameter::AS_OF.to_owned(), top: 90 }
     }
 }
 
@@ -67,8 +67,8 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Dates,
     first: super::by_default,
     parse: |value| {
-        let action: AgeFromDate = super::parameters(value)?;
-        super::day("at", &action.at)?;
+        let action: AgeFromDate = crate::parameter::parameters(value)?;
+        crate::parameter::day("at", &action.at)?;
         match action.top {
             1..=150 => Ok(Box::new(action)),
             _ => Err(invalid_parameter!("`top` must be from 1 to 150", "`top` 须在 1 到 150 之间")),
@@ -82,7 +82,7 @@ impl Action for AgeFromDate {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn age_day(&self) -> Option<AgeDay<'_>> {
@@ -128,7 +128,7 @@ mod tests {
     use serde_json::json;
 
     use super::super::tests::run;
-    use crate::action::Refusal;
+    use crate::refusal::Refusal;
 
     #[test]
     fn ages_are_whole_years_and_the_very_old_are_pooled() {

@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
+use crate::refusal::Refusal;
 
 /// Covers text in pixels.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,7 +69,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Any,
     first: super::by_default,
     parse: |value| {
-        let action: CleanPixels = super::parameters(value)?;
+        let action: CleanPixels = crate::parameter::parameters(value)?;
         let mut areas = action.masks.iter().flat_map(|mask| &mask.areas).chain(&action.areas);
         if areas.any(|[.., width, height]| *width == 0 || *height == 0) {
             return Err(invalid_parameter!(
@@ -87,7 +87,7 @@ impl Action for CleanPixels {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn on_whole(&self) -> Option<Effect> {

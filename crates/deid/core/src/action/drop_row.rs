@@ -10,12 +10,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
 use crate::cell;
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
+use crate::refusal::Refusal;
 
 /// Drops records.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,7 +50,7 @@ pub(super) const METHOD: Method = Method {
     change: Change::Removed,
     takes: Takes::Any,
     first: super::by_default,
-    parse: |value| Ok(Box::new(super::parameters::<DropRow>(value)?)),
+    parse: |value| Ok(Box::new(crate::parameter::parameters::<DropRow>(value)?)),
 };
 
 impl Action for DropRow {
@@ -59,7 +59,7 @@ impl Action for DropRow {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn drops_records(&self) -> bool {
@@ -85,8 +85,8 @@ impl RowFilter {
     /// # Errors
     /// Its values are identifiers, which a receipt would quote.
     pub fn new(action: &dyn Action, site: &Site<'_>) -> Result<RowFilter, ParameterError> {
-        let DropRow { values } = super::parameters(action.parameters())?;
-        crate::identity::inline::check(site, values.iter().map(String::as_str))?;
+        let DropRow { values } = crate::parameter::parameters(action.parameters())?;
+        super::listed_values::check(site, values.iter().map(String::as_str))?;
         let meanings = values.iter().map(|value| meaning_of(value).into_owned()).collect();
         Ok(RowFilter { meanings, has_dropped: Arc::default() })
     }

@@ -8,10 +8,10 @@ use zeroize::Zeroizing;
 
 use super::format_preserving::FormatPreserving;
 use super::pseudonymize::Reversible;
-use super::{
-    Action, Change, Method, Output, Parameter, ParameterError, Shape, Site, Takes, Transform,
-};
+use super::{Action, Method, Output, Site, Takes, Transform};
+use crate::effect::Change;
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
 use crate::study::Study;
 
 /// Encrypts a value.
@@ -59,7 +59,7 @@ pub(super) const METHOD: Method = Method {
     change: Change::Encrypted,
     takes: Takes::Any,
     first: super::by_default,
-    parse: |value| Ok(Box::new(super::parameters::<Encrypt>(value)?)),
+    parse: |value| Ok(Box::new(crate::parameter::parameters::<Encrypt>(value)?)),
 };
 
 impl Action for Encrypt {
@@ -68,7 +68,7 @@ impl Action for Encrypt {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
@@ -130,9 +130,11 @@ mod tests {
 
     use super::super::tests::run;
     use super::Decryptor;
-    use crate::action::{Refusal, Restorer};
+    use crate::action::Restorer;
     use crate::kind::Kind;
-    use crate::study::{MasterKey, Study, Suite};
+    use crate::prf::Suite;
+    use crate::refusal::Refusal;
+    use crate::study::{MasterKey, Study};
 
     #[test]
     fn the_key_holder_restores_every_form() {

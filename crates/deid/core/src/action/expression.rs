@@ -19,8 +19,8 @@ use medveil_errors::{Coded, Message, message};
 use medveil_identifiers::decimal::Decimal;
 use regex::Regex;
 
-use super::Refusal;
 use crate::fhirpath::{self, Form, Operator, SyntaxError};
+use crate::refusal::Refusal;
 
 /// A parsed expression.
 #[derive(Debug)]

@@ -17,7 +17,9 @@
 use aes::Aes256;
 use fpe::ff1::{FF1, FlexibleNumeralString};
 
-use super::{Cell, Effect, Reads, Refusal, Transform};
+use super::{Cell, Reads, Transform};
+use crate::effect::Effect;
+use crate::refusal::Refusal;
 use crate::study::Study;
 
 pub(super) struct FormatPreserving {
@@ -113,7 +115,8 @@ impl Transform for FormatPreserving {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::study::{MasterKey, Suite};
+    use crate::prf::Suite;
+    use crate::study::MasterKey;
 
     fn cipher(study: &str, tweak: &str) -> FormatPreserving {
         let study = Study::new(&MasterKey::from_bytes([1; 32]), study, Suite::International, None);

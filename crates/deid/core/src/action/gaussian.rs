@@ -9,10 +9,10 @@ use medveil_privacy::GaussianMechanism;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Change, Method, Output, Parameter, ParameterError, Shape, Site, Takes, Transform, noise,
-};
+use super::{Action, Method, Output, Site, Takes, Transform, noise};
+use crate::effect::Change;
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
 
 /// Adds discrete Gaussian noise.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -57,7 +57,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Numbers,
     first: super::by_default,
     parse: |value| {
-        let action: Gaussian = super::parameters(value)?;
+        let action: Gaussian = crate::parameter::parameters(value)?;
         action.mechanism()?;
         Ok(Box::new(action))
     },
@@ -76,7 +76,7 @@ impl Action for Gaussian {
     }
 
     fn parameters(&self) -> Value {
-        super::all_parameters(self)
+        crate::parameter::all_parameters(self)
     }
 
     fn prepare(&self, place: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
@@ -99,7 +99,7 @@ mod tests {
 
     use super::super::tests::run;
     use super::*;
-    use crate::action::Refusal;
+    use crate::refusal::Refusal;
 
     #[test]
     fn noise_repeats_and_stays_within_bounds() {

@@ -20,8 +20,6 @@
 //! then has reached 90 by the end of the year of `as-of`. That day is part of the plan and has a
 //! fixed default. With a clock, the same plan and data would give other bytes tomorrow.
 
-pub(crate) mod age;
-pub(crate) mod bins;
 pub(crate) mod place;
 mod populated_zip;
 
@@ -32,14 +30,14 @@ use medveil_words::Words;
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value};
 
-use self::bins::{Bins, Edges};
-use super::{
-    Action, AgeDay, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads,
-    Refusal, Shape, Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
 use crate::code::calendar::{Date, Precision};
 use crate::code::{address, icd10, postcode, us_state, zip3};
+use crate::effect::{Change, Effect};
+use crate::hierarchy::bins::{Bins, Edges};
 use crate::kind::{Kind, Text};
+use crate::parameter::{AgeDay, Parameter, ParameterError, Shape};
+use crate::refusal::Refusal;
 
 /// Replaces a value by its class.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -65,7 +63,7 @@ impl Default for Generalize {
             origin: None,
             bottom: None,
             top: None,
-            as_of: super::AS_OF.to_owned(),
+            as_of: crate::parameter::AS_OF.to_owned(),
             map: BTreeMap::new(),
             other: None,
             as_needed: false,
@@ -92,7 +90,7 @@ pub const CLASSES: &[&str] = &[
     "chapter",
 ];
 
-pub(super) const METHOD: Method = Method {
+pub(crate) const METHOD: Method = Method {
     name: "generalize",
     title: Some(Text { en: "Make coarser", zh: "概括" }),
     summary: Text { en: "replaces a value by its class", zh: "以所属类别代替具体值" },
@@ -224,8 +222,8 @@ pub(super) const METHOD: Method = Method {
         }
     },
     parse: |value| {
-        let action: Generalize = super::parameters(value)?;
-        let as_of = super::day("as-of", &action.as_of)?;
+        let action: Generalize = crate::parameter::parameters(value)?;
+        let as_of = crate::parameter::day("as-of", &action.as_of)?;
         // The kind decides how a level is read. Every reading must be possible.
         for kind in [None, Some(Kind::Age), Some(Kind::Postcode)] {
             action.generalizer(kind, as_of)?;
@@ -399,7 +397,11 @@ impl Action for Generalize {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
+    }
+
+    fn is_conditional(&self) -> bool {
+        self.as_needed && self.to.is_none()
     }
 
     fn age_day(&self) -> Option<AgeDay<'_>> {
@@ -411,7 +413,7 @@ impl Action for Generalize {
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
-        crate::identity::inline::check(site, self.map.keys().map(String::as_str))?;
+        super::listed_values::check(site, self.map.keys().map(String::as_str))?;
         let as_of = super::day_of_reckoning("as-of", &self.as_of, site.study)?;
         let may_hold_towns = !place::holds_states(site.label);
         Ok(Box::new(match self.generalizer(site.kind, as_of)? {

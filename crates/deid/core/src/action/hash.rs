@@ -3,12 +3,12 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
-use crate::study::Prf;
+use crate::parameter::{Parameter, ParameterError, Shape};
+use crate::prf::Prf;
+use crate::refusal::Refusal;
 
 /// Replaces a value by its keyed digest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,7 +44,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Any,
     first: super::by_default,
     parse: |value| {
-        let action: Hash = super::parameters(value)?;
+        let action: Hash = crate::parameter::parameters(value)?;
         match action.length {
             16..=64 => Ok(Box::new(action)),
             _ => Err(invalid_parameter!(
@@ -61,7 +61,7 @@ impl Action for Hash {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {

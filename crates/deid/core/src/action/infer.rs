@@ -6,12 +6,11 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Change, Effect, Method, Output, Parameter, ParameterError, Shape, Site, Takes,
-    Transform,
-};
+use super::{Action, Method, Output, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
 use crate::needs::{Calendar, Needs};
+use crate::parameter::{Parameter, ParameterError, Shape};
 use crate::plan::{Match, Plan, Rule, Unmatched};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,7 +104,7 @@ pub(crate) const METHOD: Method = Method {
 };
 
 fn parse(value: Value) -> Result<Box<dyn Action>, ParameterError> {
-    let infer: Infer = super::parameters(value)?;
+    let infer: Infer = crate::parameter::parameters(value)?;
     if !(2..=6).contains(&infer.rules) {
         return Err(invalid_parameter!(
             "`rules` selects nothing; remove it",
@@ -145,7 +144,7 @@ impl Plan {
             if !rule.infers() {
                 return true;
             }
-            let own = super::parameters(rule.action.parameters());
+            let own = crate::parameter::parameters(rule.action.parameters());
             let edited = edit(own.expect("its own parameters are valid"));
             let is_idle = edited == Infer::default() && rule.source.as_deref() == Some(ADDED);
             rule.action = Box::new(edited);
@@ -164,7 +163,7 @@ impl Action for Infer {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn needs(&self) -> Option<&Needs> {

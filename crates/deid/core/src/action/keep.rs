@@ -2,11 +2,11 @@
 
 use serde_json::{Map, Value};
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, ParameterError, Reads, Refusal, Site, Takes,
-    Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
+use crate::parameter::ParameterError;
+use crate::refusal::Refusal;
 
 /// Leaves the value byte for byte.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub(super) const METHOD: Method = Method {
     change: Change::Kept,
     takes: Takes::Any,
     first: super::by_default,
-    parse: |value| super::parameters::<Map<String, Value>>(value).and_then(nothing),
+    parse: |value| crate::parameter::parameters::<Map<String, Value>>(value).and_then(nothing),
 };
 
 fn nothing(map: Map<String, Value>) -> Result<Box<dyn Action>, ParameterError> {

@@ -3,7 +3,8 @@
 use medveil_words::{Language, Text, words};
 use serde_json::Value;
 
-use super::{Shape, method};
+use super::method;
+use crate::parameter::Shape;
 
 /// An action and its settings as a phrase. Lists and maps are left out: they hold source values.
 pub fn describe(language: Language, name: &str, settings: &Value) -> String {

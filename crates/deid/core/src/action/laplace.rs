@@ -9,8 +9,10 @@ use medveil_privacy::LaplaceMechanism;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Action, Change, Method, Output, ParameterError, Site, Takes, Transform, noise};
+use super::{Action, Method, Output, Site, Takes, Transform, noise};
+use crate::effect::Change;
 use crate::kind::Text;
+use crate::parameter::ParameterError;
 
 /// Adds discrete Laplace noise.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -40,7 +42,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Numbers,
     first: super::by_default,
     parse: |value| {
-        let action: Laplace = super::parameters(value)?;
+        let action: Laplace = crate::parameter::parameters(value)?;
         action.mechanism()?;
         Ok(Box::new(action))
     },
@@ -59,7 +61,7 @@ impl Action for Laplace {
     }
 
     fn parameters(&self) -> Value {
-        super::all_parameters(self)
+        crate::parameter::all_parameters(self)
     }
 
     fn prepare(&self, place: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
@@ -81,7 +83,7 @@ mod tests {
 
     use super::super::tests::{apply_at, run};
     use super::*;
-    use crate::action::Refusal;
+    use crate::refusal::Refusal;
 
     #[test]
     fn noise_stays_on_the_grid_within_bounds_and_repeats() {

@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::pseudonymize::Pseudonymize;
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::identity::{Enrolment, PatientIndex, Roster};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
+use crate::refusal::{Refusal, UNLISTED};
 
 /// Replaces an identifier by a subject number.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,12 +58,8 @@ pub(crate) const METHOD: Method = Method {
     change: Change::Pseudonym,
     takes: Takes::Any,
     first: super::by_default,
-    parse: |value| Ok(Box::new(super::parameters::<Lookup>(value)?)),
+    parse: |value| Ok(Box::new(crate::parameter::parameters::<Lookup>(value)?)),
 };
-
-/// The text of [`Refusal::Unknown`] for a patient who is not in the roster.
-pub(super) const UNLISTED: &str = "subject: the table of --patients lacks this patient, or needs \
-    `issuer` or `type` to tell two apart; complete it, or set `missing` in the `lookup` rule";
 
 impl Action for Lookup {
     fn method(&self) -> &'static Method {
@@ -71,7 +67,7 @@ impl Action for Lookup {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn drops_records(&self) -> bool {

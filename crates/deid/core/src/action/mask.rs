@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
+use crate::refusal::Refusal;
 
 /// Covers the middle of a value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +61,7 @@ pub(super) const METHOD: Method = Method {
     change: Change::Masked,
     takes: Takes::Any,
     first: super::by_default,
-    parse: |value| Ok(Box::new(super::parameters::<Mask>(value)?)),
+    parse: |value| Ok(Box::new(crate::parameter::parameters::<Mask>(value)?)),
 };
 
 impl Action for Mask {
@@ -70,7 +70,7 @@ impl Action for Mask {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn prepare(&self, _: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {

@@ -5,8 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::fast::FixedState;
-
-use crate::assess::{SEED, push, spread};
+use medveil_anonymity::fingerprint::{SEED, push, spread};
 
 /// The identities behind each pseudonym, in bounded memory. If there are too many pseudonyms, a
 /// uniform sample is followed, and the count is an estimate. The count depends only on the values,

@@ -8,12 +8,12 @@ use std::fmt::Write as _;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, ParameterError, Reads, Refusal, Site, Takes,
-    Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
-use crate::study::Prf;
+use crate::parameter::ParameterError;
+use crate::prf::Prf;
+use crate::refusal::Refusal;
 
 /// Replaces a UID.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +37,7 @@ pub(super) const METHOD: Method = Method {
     change: Change::Pseudonym,
     takes: Takes::Any,
     first: super::by_default,
-    parse: |value| Ok(Box::new(super::parameters::<NewUid>(value)?)),
+    parse: |value| Ok(Box::new(crate::parameter::parameters::<NewUid>(value)?)),
 };
 
 impl Action for NewUid {
@@ -46,7 +46,7 @@ impl Action for NewUid {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
@@ -112,7 +112,7 @@ mod tests {
     use serde_json::json;
 
     use super::super::tests::run;
-    use crate::action::Refusal;
+    use crate::refusal::Refusal;
 
     #[test]
     fn uids_are_new_consistent_and_valid() {

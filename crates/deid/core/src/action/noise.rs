@@ -3,8 +3,11 @@
 use chacha20::ChaCha20Rng;
 use medveil_privacy::GridError;
 
-use super::{Cell, Effect, Parameter, Refusal, Shape, Site, Takes, Transform};
+use super::{Cell, Site, Takes, Transform};
+use crate::effect::Effect;
 use crate::kind::Text;
+use crate::parameter::{Parameter, Shape};
+use crate::refusal::Refusal;
 use crate::study::site;
 
 pub(super) const EPSILON: Parameter = Parameter {

@@ -10,11 +10,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value};
 
 use super::noise::Stream;
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Refusal, Shape, Site,
-    Takes, Transform, decimal_setting,
-};
+use super::{Action, Cell, Method, Output, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape, decimal_setting};
+use crate::refusal::Refusal;
 
 /// Adds uniform noise.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -85,7 +85,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Numbers,
     first: super::by_default,
     parse: |value| {
-        let action: Perturb = super::parameters(value)?;
+        let action: Perturb = crate::parameter::parameters(value)?;
         if !action.span.as_f64().is_some_and(|span| (0.0..=1e9).contains(&span)) {
             return Err(invalid_parameter!(
                 "`span` must be from 0 to 1e9",
@@ -109,7 +109,7 @@ impl Action for Perturb {
     }
 
     fn parameters(&self) -> Value {
-        super::all_parameters(self)
+        crate::parameter::all_parameters(self)
     }
 
     fn prepare(&self, place: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
@@ -179,7 +179,7 @@ mod tests {
 
     use super::super::tests::{apply_at, run};
     use super::{METHOD, symmetric};
-    use crate::action::Refusal;
+    use crate::refusal::Refusal;
 
     #[test]
     fn noise_is_uniform_and_centred() {

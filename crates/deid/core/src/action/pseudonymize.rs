@@ -29,14 +29,15 @@ use self::spelling::{HEX, UUID, is_uuid, write_base32, write_digits, write_uuid}
 use super::format_preserving::FormatPreserving;
 use super::merged::Merged;
 use super::new_uid::{NewUid, is_instance_uid};
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Pseudonyms, Reads,
-    Refusal, Shape, Site, Tagged, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Pseudonyms, Reads, Site, Tagged, Takes, Transform};
 use crate::codes::{CodeTable, stretch};
+use crate::effect::{Change, Effect};
 use crate::kind::{Kind, Text};
-use crate::linked_codes::{UsedCodes, digests};
-use crate::study::{Prf, RecentPrf};
+use crate::linked_codes::UsedCodes;
+use crate::parameter::{Parameter, ParameterError, Shape};
+use crate::prf::{Prf, RecentPrf};
+use crate::refusal::Refusal;
+use crate::study::link_digests::digests;
 
 mod reversible;
 mod spelling;
@@ -204,7 +205,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Any,
     first: super::by_default,
     parse: |value| {
-        let action: Pseudonymize = super::parameters(value)?;
+        let action: Pseudonymize = crate::parameter::parameters(value)?;
         if !(8..=48).contains(&action.length) {
             return Err(invalid_parameter!(
                 "`length` must be from 8 to 48",
@@ -262,7 +263,7 @@ impl Action for Pseudonymize {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn is_reversible(&self) -> bool {
@@ -465,7 +466,8 @@ mod tests {
     use super::super::Secret;
     use super::super::tests::{run, run_in};
     use super::*;
-    use crate::study::{MasterKey, Study, Suite};
+    use crate::prf::Suite;
+    use crate::study::{MasterKey, Study};
 
     #[test]
     fn same_value_same_pseudonym_in_one_study_and_unlinkable_in_another() {

@@ -11,11 +11,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::expression::Expression;
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
+use crate::refusal::Refusal;
 
 /// Maps values by cases.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,7 +81,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Figures,
     first: super::by_default,
     parse: |value| {
-        let action: Recode = super::parameters(value)?;
+        let action: Recode = crate::parameter::parameters(value)?;
         action.compile()?;
         Ok(Box::new(action))
     },
@@ -122,7 +122,7 @@ impl Action for Recode {
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
         let compared = self.cases.iter().flat_map(|case| case.when.split("$this").skip(1));
         let compared = compared.filter_map(|rest| rest.trim_start().strip_prefix('='));
-        crate::identity::inline::check(site, compared.map(|rest| rest.trim_matches([' ', '\''])))?;
+        super::listed_values::check(site, compared.map(|rest| rest.trim_matches([' ', '\''])))?;
         Ok(Box::new(Recoder { cases: self.compile()?, otherwise: self.otherwise }))
     }
 }
@@ -170,8 +170,9 @@ impl Transform for Recoder {
 mod tests {
     use serde_json::json;
 
+    use super::super::method;
     use super::super::tests::run;
-    use super::super::{Refusal, method};
+    use crate::refusal::Refusal;
 
     fn recode(cases: &[(&str, &str)], value: &str) -> Result<Option<String>, Refusal> {
         let cases: Vec<_> =

@@ -13,11 +13,11 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, AgeDay, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads,
-    Refusal, Shape, Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::{Kind, Text};
+use crate::parameter::{AgeDay, Parameter, ParameterError, Shape};
+use crate::refusal::Refusal;
 
 /// Removes the value, replaces it by a fixed text, or keeps the part that identifies nobody.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +51,7 @@ impl Default for Redact {
             with: String::new(),
             partial: Vec::new(),
             restricted_zips: Vec::new(),
-            as_of: super::AS_OF.to_owned(),
+            as_of: crate::parameter::AS_OF.to_owned(),
         }
     }
 }
@@ -112,7 +112,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Any,
     first: super::by_default,
     parse: |value| {
-        let action: Redact = super::parameters(value)?;
+        let action: Redact = crate::parameter::parameters(value)?;
         if day(&action.as_of).is_none() {
             return Err(invalid_parameter!(
                 "`as-of` must be a day, as in \"2026-12-31\"",
@@ -141,7 +141,7 @@ impl Action for Redact {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn age_day(&self) -> Option<AgeDay<'_>> {
@@ -163,7 +163,7 @@ impl Action for Redact {
         Ok(match part.filter(|part| self.partial.contains(part)) {
             Some(Part::Date) => {
                 let run = site.study.day();
-                let named = day(&self.as_of).filter(|_| self.as_of != super::AS_OF);
+                let named = day(&self.as_of).filter(|_| self.as_of != crate::parameter::AS_OF);
                 Box::new(KeepYear { as_of: named.unwrap_or((run.year(), run.month(), run.day())) })
             }
             Some(Part::Age) => Box::new(KeepAge),

@@ -4,12 +4,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::clean_pixels::NoPixels;
-use super::{
-    Action, Change, Effect, Method, Output, Parameter, ParameterError, Shape, Site, Takes,
-    Transform,
-};
+use super::{Action, Method, Output, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::image_review::ImageDecisions;
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
 
 /// Overrides the search for text in some images.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,7 +41,7 @@ pub(super) const METHOD: Method = Method {
     change: Change::Removed,
     takes: Takes::Any,
     first: super::by_default,
-    parse: |value| Ok(Box::new(super::parameters::<ReviewPixels>(value)?)),
+    parse: |value| Ok(Box::new(crate::parameter::parameters::<ReviewPixels>(value)?)),
 };
 
 impl Action for ReviewPixels {
@@ -51,7 +50,7 @@ impl Action for ReviewPixels {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn on_whole(&self) -> Option<Effect> {

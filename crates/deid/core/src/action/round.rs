@@ -4,11 +4,11 @@ use medveil_identifiers::decimal::{Decimal, nearest};
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value};
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform, decimal_setting,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape, decimal_setting};
+use crate::refusal::Refusal;
 
 /// Rounds a number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,7 +52,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Numbers,
     first: |_| serde_json::json!({ "to": 1 }),
     parse: |value| {
-        let action: Round = super::parameters(value)?;
+        let action: Round = crate::parameter::parameters(value)?;
         if action.digits.is_some_and(|digits| !(1..=18).contains(&digits)) {
             return Err(invalid_parameter!(
                 "`digits` must be from 1 to 18",
@@ -72,7 +72,7 @@ impl Action for Round {
     }
 
     fn parameters(&self) -> Value {
-        super::all_parameters(self)
+        crate::parameter::all_parameters(self)
     }
 
     fn prepare(&self, _: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
@@ -111,7 +111,7 @@ mod tests {
     use serde_json::json;
 
     use super::super::tests::run;
-    use crate::action::Refusal;
+    use crate::refusal::Refusal;
 
     #[test]
     fn numbers_go_to_the_nearest_step() {

@@ -28,17 +28,17 @@ use medveil_schema::meaning::GroupShifts;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Tagged, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Tagged, Takes, Transform};
 use crate::code::calendar::{Date, without_zone_name, write_without_season};
 use crate::codes::CodeTable;
+use crate::effect::{Change, Effect};
 use crate::extract::Extract;
 use crate::kind::{Kind, Text};
-use crate::linked_codes::digests;
+use crate::parameter::{Parameter, ParameterError, Shape};
 use crate::plan::Plan;
-use crate::study::{Prf, RecentPrf, Suite};
+use crate::prf::{Prf, RecentPrf, Suite};
+use crate::refusal::Refusal;
+use crate::study::link_digests::digests;
 
 /// Moves dates by the patient's offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,7 +53,7 @@ pub struct ShiftDate {
 impl ShiftDate {
     /// The shift with the settings of a plan's [common shift](crate::plan::Plan::common_shift).
     pub(crate) fn from_action(action: &dyn Action) -> Option<ShiftDate> {
-        super::parameters(action.parameters()).ok()
+        crate::parameter::parameters(action.parameters()).ok()
     }
 
     /// The same shift, which removes no date.
@@ -123,7 +123,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Dates,
     first: super::by_default,
     parse: |value| {
-        let action: ShiftDate = super::parameters(value)?;
+        let action: ShiftDate = crate::parameter::parameters(value)?;
         if !(7..=3650).contains(&action.max_days) {
             return Err(invalid_parameter!(
                 "`max-days` must be from 7 to 3650",
@@ -140,7 +140,7 @@ impl Action for ShiftDate {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn truncation(&self) -> Option<i32> {
@@ -308,6 +308,9 @@ impl Tagged for Shifter {
 /// Writes midnight in the spelling of a time of day, with an offset that tells no season.
 pub(crate) fn midnight(time: &str, out: &mut String) {
     const LATER: [&str; 7] = ["上午", "下午", "中午", "晚上", "早上", "早晨", "傍晚"];
+    if time.is_empty() {
+        return;
+    }
     let time = without_zone_name(time);
     let period = LATER.iter().find_map(|period| Some((time.find(period)?, period.len())));
     let (before, clock) = match period {

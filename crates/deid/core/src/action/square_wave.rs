@@ -8,10 +8,10 @@ use medveil_privacy::SquareWaveMechanism;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Change, Method, Output, Parameter, ParameterError, Shape, Site, Takes, Transform, noise,
-};
+use super::{Action, Method, Output, Site, Takes, Transform, noise};
+use crate::effect::Change;
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
 
 /// Replaces a number by one that is probably near it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -60,7 +60,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Numbers,
     first: super::by_default,
     parse: |value| {
-        let action: SquareWave = super::parameters(value)?;
+        let action: SquareWave = crate::parameter::parameters(value)?;
         action.mechanism()?;
         Ok(Box::new(action))
     },
@@ -79,7 +79,7 @@ impl Action for SquareWave {
     }
 
     fn parameters(&self) -> Value {
-        super::all_parameters(self)
+        crate::parameter::all_parameters(self)
     }
 
     fn prepare(&self, place: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
@@ -101,7 +101,7 @@ mod tests {
 
     use super::super::tests::{apply_at, run};
     use super::*;
-    use crate::action::Refusal;
+    use crate::refusal::Refusal;
 
     #[test]
     fn most_numbers_stay_near_and_none_pile_up_at_the_bounds() {

@@ -3,12 +3,12 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
-use crate::study::Prf;
+use crate::parameter::{Parameter, ParameterError, Shape};
+use crate::prf::Prf;
+use crate::refusal::Refusal;
 
 /// Replaces a value by a given one.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -57,7 +57,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Any,
     first: super::by_default,
     parse: |value| {
-        let action: Substitute = super::parameters(value)?;
+        let action: Substitute = crate::parameter::parameters(value)?;
         match (action.with.is_null(), action.values.is_empty()) {
             (true, true) | (false, false) => Err(invalid_parameter!(
                 "set either `with` or `values`",
@@ -74,7 +74,7 @@ impl Action for Substitute {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn on_whole(&self) -> Option<Effect> {

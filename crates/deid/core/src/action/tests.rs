@@ -1,7 +1,9 @@
 //! Helpers for the tests of actions, and the claims that hold for all of them.
 
 use super::*;
-use crate::study::{MasterKey, Suite};
+use crate::parameter::decimal_setting;
+use crate::prf::Suite;
+use crate::study::MasterKey;
 
 /// Applies an action to one value. `parameters` are in JSON. The key, the study "s" and the
 /// patient "p1" are fixed.

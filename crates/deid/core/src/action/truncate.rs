@@ -7,11 +7,11 @@ use medveil_identifiers::decimal::Decimal;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
-};
+use super::{Action, Cell, Method, Output, Reads, Site, Takes, Transform};
+use crate::effect::{Change, Effect};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape};
+use crate::refusal::Refusal;
 
 /// Shortens a value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,7 +55,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Any,
     first: |_| serde_json::json!({ "length": 3 }),
     parse: |value| {
-        let action: Truncate = super::parameters(value)?;
+        let action: Truncate = crate::parameter::parameters(value)?;
         match (action.length, action.decimals) {
             (Some(1..=1000), None) | (None, Some(0..=18)) => Ok(Box::new(action)),
             (Some(_), None) => Err(invalid_parameter!(
@@ -80,7 +80,7 @@ impl Action for Truncate {
     }
 
     fn parameters(&self) -> Value {
-        super::all_parameters(self)
+        crate::parameter::all_parameters(self)
     }
 
     fn prepare(&self, _: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
@@ -122,7 +122,7 @@ mod tests {
     use serde_json::json;
 
     use super::super::tests::run;
-    use crate::action::Refusal;
+    use crate::refusal::Refusal;
 
     #[test]
     fn the_first_letters_stay() {

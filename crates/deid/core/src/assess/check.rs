@@ -9,15 +9,16 @@
 //! Only for models that the assessment does not measure, the figures of the search count. The
 //! search has counted every class.
 
+use medveil_detect::Language;
 use medveil_words::{Words, counted, words};
 use serde::{Serialize, Serializer};
 
 use super::diversity::COUNTED;
 use super::threshold::{Level, convention};
-use super::{Assessment, InPopulation, OverallRisk, Recipient, Risk, cell_size};
-use crate::detect::Language;
+use super::{Assessment, InPopulation, OverallRisk, Risk, cell_size};
 use crate::model::{Model, ModelKind, TableCriterion};
-use crate::plan::{Privacy, ReleaseModel};
+use crate::plan::Privacy;
+use crate::recipient::{Recipient, ReleaseModel};
 use crate::search::SearchResult;
 
 /// The reason why a release is refused.

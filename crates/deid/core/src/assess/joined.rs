@@ -1,33 +1,17 @@
-//! Worst-case uniqueness of patients across joined tables or releases.
+//! The classes of patients across joined tables or releases, as reports and receipts state them.
 //!
 //! In one table, a patient hides among the records that agree with his own. Someone who holds
 //! several tables with the same pseudonyms can join them. Then the patient must hide in all of them
-//! at once: among patients who have the same quasi-identifiers in every table, and as many records.
-//! The same holds for several releases to one recipient (intersection attack; Ganta,
+//! at once. The same holds for several releases to one recipient (intersection attack; Ganta,
 //! Kasiviswanathan and Smith, *Composition attacks and auxiliary information in data privacy*, KDD
-//! 2008).
-//!
-//! # The measure
-//! The *joined class* of a patient has all patients whose released records agree with his. In each
-//! table, they have the same multiset of quasi-identifier tuples. A patient who is missing from one
-//! of the tables agrees only with others who are missing there, too.
-//!
-//! This is the worst case: an attacker who knows the quasi-identifiers of every visit of his
-//! target, and the number of visits. Patients are distinguished by 64-bit fingerprints. With ten
-//! million patients, chance makes a class seem too large with a probability below 10^-5.
+//! 2008). `medveil-risk` counts these classes.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_detect::Language;
 use medveil_words::counted;
 use serde::{Deserialize, Serialize};
 
-use super::cell_size;
-use super::fingerprint::spread;
-use super::tally::FingerprintMap;
-use crate::detect::Language;
 use crate::merkle::{Hash, hex_hash};
-use crate::model::{Model, ModelKind};
-use crate::persons::Persons;
-use crate::plan::Privacy;
 
 /// The joined classes of patients over several tables or releases.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, BorshSerialize, BorshDeserialize)]
@@ -80,70 +64,6 @@ pub struct EarlierRelease {
     pub delta: f64,
 }
 
-/// The class size that a plan requires.
-pub fn required_class(privacy: &Privacy) -> Option<u64> {
-    let of_model = |model: &String| match model.parse::<Model>().ok()?.kind {
-        ModelKind::K(k) => Some(k),
-        ModelKind::MaxRisk(risk) => Some(cell_size(risk)),
-        _ => None,
-    };
-    privacy.models.iter().filter_map(of_model).chain(privacy.max_risk.map(cell_size)).max()
-}
-
-/// The patients of all parts that were added, each with a fingerprint of all released records.
-#[derive(Debug, Default)]
-pub struct Join {
-    parts: Vec<String>,
-    patients: FingerprintMap<u64>,
-}
-
-impl Join {
-    /// Adds the patients of one part under its name.
-    pub fn add(&mut self, name: &str, patients: impl Iterator<Item = (u64, u64)>) {
-        self.parts.push(name.to_owned());
-        let part = spread(self.parts.len() as u64);
-        for (patient, signature) in patients {
-            let known = self.patients.entry(patient).or_insert(0);
-            *known = known.wrapping_add(spread(signature ^ part));
-        }
-    }
-
-    /// Adds the patients of a table.
-    pub fn add_table(&mut self, name: &str, persons: &Persons) {
-        self.add(
-            name,
-            persons.signatures.iter().map(|(patient, signature)| (*patient, *signature)),
-        );
-    }
-
-    /// Whether a patient is in any part.
-    pub fn has(&self, patient: u64) -> bool {
-        self.patients.contains_key(&patient)
-    }
-
-    /// Each patient with the fingerprint of all released records.
-    pub fn signatures(&self) -> impl Iterator<Item = (u64, u64)> {
-        self.patients.iter().map(|(patient, signature)| (*patient, *signature))
-    }
-
-    /// The figures. `required` is the class size that the plan requires.
-    pub fn finish(&self, required: Option<u64>) -> Joined {
-        let mut classes: FingerprintMap<u64> = FingerprintMap::default();
-        for signature in self.patients.values() {
-            *classes.entry(*signature).or_insert(0) += 1;
-        }
-        let below = |size: &&u64| required.is_some_and(|k| **size < k);
-        Joined {
-            parts: self.parts.clone(),
-            patients: self.patients.len() as u64,
-            classes: classes.len() as u64,
-            min_class: classes.values().copied().min().unwrap_or(0),
-            below: classes.values().filter(below).sum(),
-            required,
-        }
-    }
-}
-
 impl Joined {
     /// Whether a patient stands out more than the plan allows.
     pub fn breaches(&self) -> bool {
@@ -183,68 +103,5 @@ impl Joined {
                 self.patients
             ),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn table(records: &[(&str, &str)]) -> Persons {
-        let mut persons = Persons::default();
-        for (patient, quasi_identifier) in records {
-            persons.add(patient, std::iter::once(*quasi_identifier));
-        }
-        persons
-    }
-
-    fn join(tables: &[&Persons]) -> Joined {
-        let mut join = Join::default();
-        tables.iter().for_each(|table| join.add_table("t", table));
-        join.finish(Some(2))
-    }
-
-    #[test]
-    fn who_hides_in_each_table_may_stand_out_in_both() {
-        let patients = table(&[("1", "F"), ("2", "F"), ("3", "M"), ("4", "M")]);
-        let visits = table(&[("1", "30"), ("2", "40"), ("3", "30"), ("4", "40")]);
-        assert_eq!((join(&[&patients]).min_class, join(&[&visits]).min_class), (2, 2));
-        let both = join(&[&patients, &visits]);
-        assert_eq!((both.min_class, both.below, both.classes), (1, 4, 4));
-        assert!(both.breaches());
-    }
-
-    #[test]
-    fn visits_are_a_multiset_whose_order_tells_nothing() {
-        let visits = table(&[("1", "a"), ("1", "b"), ("2", "b"), ("2", "a")]);
-        assert_eq!(join(&[&visits]).min_class, 2);
-        let more = table(&[("1", "a"), ("1", "a"), ("2", "a")]);
-        assert_eq!(join(&[&more]).min_class, 1, "how many visits there were is known, too");
-        let swapped = [table(&[("1", "a"), ("2", "b")]), table(&[("1", "b"), ("2", "a")])];
-        assert_eq!(
-            join(&[&swapped[0], &swapped[1]]).min_class,
-            1,
-            "the same values in other tables"
-        );
-    }
-
-    #[test]
-    fn a_patient_whom_a_table_lacks_agrees_with_no_one_whom_it_has() {
-        let patients = table(&[("1", "F"), ("2", "F"), ("3", "F")]);
-        let visits = table(&[("1", "x"), ("2", "x")]);
-        assert_eq!(join(&[&patients, &visits]).min_class, 1);
-        assert!(!join(&[&patients]).breaches());
-    }
-
-    #[test]
-    fn the_largest_class_that_is_asked_for_counts() {
-        let privacy = |models: &[&str], max_risk| Privacy {
-            models: models.iter().map(|model| (*model).to_owned()).collect(),
-            max_risk,
-            ..Privacy::default()
-        };
-        assert_eq!(required_class(&privacy(&["k=5", "distinct-l=9"], Some(0.05))), Some(20));
-        assert_eq!(required_class(&privacy(&["k=5"], Some(0.5))), Some(5));
-        assert_eq!(required_class(&privacy(&["t=0.2"], None)), None);
     }
 }

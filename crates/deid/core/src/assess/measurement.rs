@@ -5,46 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::account::Variable;
 use crate::confirmation::Unconfirmed;
-use crate::plan::{Knows, Plan, ReleaseModel};
-
-/// What a recipient knows about a patient whom they look for in a release.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Knowledge {
-    /// Sex, birth date, home and the like.
-    Demographics,
-    /// The columns that the plan names as quasi-identifiers, in one record.
-    NamedColumns,
-    /// Demographics, and the dates, type, department, diagnoses, procedures and bill of a visit.
-    OneVisit,
-    /// Demographics, and the days of two events.
-    TwoDates,
-    /// One visit with all that was recorded at it, such as drugs and results.
-    Chart,
-    /// Demographics, and as much of every visit as [`Knowledge::OneVisit`] has of one.
-    EveryVisit,
-    /// Every released value.
-    Everything,
-}
-
-impl Knowledge {
-    /// The knowledge to which the plan's `max-risk` applies.
-    pub fn assumed_by(plan: &Plan) -> Knowledge {
-        let privacy = plan.privacy.as_ref();
-        if privacy.is_some_and(|privacy| !privacy.quasi_identifiers.is_empty()) {
-            return Knowledge::NamedColumns;
-        }
-        // Anybody can get a public release, including whoever holds a patient's records.
-        if plan.head.release_model == ReleaseModel::Public {
-            return Knowledge::Everything;
-        }
-        match privacy.and_then(|privacy| privacy.knows) {
-            None | Some(Knows::Demographics) => Knowledge::Demographics,
-            Some(Knows::OneVisit) => Knowledge::OneVisit,
-            Some(Knows::EveryVisit) => Knowledge::EveryVisit,
-        }
-    }
-}
+use crate::plan::knowledge::Knowledge;
 
 /// The patients whom a recipient with some knowledge finds.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]

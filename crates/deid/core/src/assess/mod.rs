@@ -40,9 +40,12 @@
 use std::borrow::Cow;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use followed::Levels;
+use sample::{Choice, Row, Sample};
+use sensitive::{Meanings, Records, Sensitive};
 
-use crate::action::Change;
 use crate::cell::{identity, is_same, text};
+use crate::effect::Change;
 use crate::kind::Kind;
 
 mod assessment;
@@ -55,39 +58,35 @@ mod measurement;
 mod numbers;
 mod overall;
 mod population;
-mod recipient;
 mod risk;
 mod sample;
 mod sensitive;
 mod share;
 mod threshold;
 mod utility;
-mod views;
+
 mod waiting;
 
+pub use crate::effect::SUPPRESSED;
+pub use crate::persons::person;
+pub use crate::recipient::{Context, Rating, Recipient, RecipientError};
 pub use assessment::Assessment;
 pub use check::{Breach, Evaluation, check, evaluate, level, measured_in_one_pass};
 pub use followed::Followed;
-use followed::Levels;
-pub use joined::{Earlier, EarlierRelease, Join, Joined, required_class};
-pub use measurement::{
-    Accuracy, Analysis, Found, Grade, Knowledge, LinkedFigure, Measurement, PatientCount,
-};
+pub use joined::{Earlier, EarlierRelease, Joined};
+pub use measurement::{Accuracy, Analysis, Found, Grade, LinkedFigure, Measurement, PatientCount};
 pub use medveil_anonymity::classes::{Attack, Classes, Estimate};
-pub(crate) use medveil_anonymity::fingerprint::{self, SEED, both, push, spread};
+pub(crate) use medveil_anonymity::fingerprint::{self, SEED, both, push};
 pub(crate) use medveil_anonymity::groups::Groups;
-pub(crate) use medveil_anonymity::tally::{self, FingerprintMap, Tally, under};
+pub(crate) use medveil_anonymity::tally::{self, Tally, under};
 pub(crate) use medveil_anonymity::threshold::cell_size;
 pub use overall::{Basis, OverallRisk};
 pub use population::{Census, InPopulation};
-pub use recipient::{Context, Rating, Recipient, RecipientError};
 pub use risk::{AtRisk, Bucket, Diverse, Risk};
-use sample::{Choice, Row, Sample};
-use sensitive::{Meanings, Records, Sensitive};
 pub use share::Share;
 pub use threshold::{BENCHMARKS, Benchmark, Level, convention};
 pub use utility::{ColumnUtility, Correlation, Numeric, Treatment, Utility};
-pub use views::Views;
+
 pub use waiting::WaitingClasses;
 
 /// The specification of an assessment.
@@ -164,15 +163,6 @@ impl Spec {
 /// The lowest number of members that a class keeps when there are too many patients for exact
 /// counts. It is above every usual cell size.
 const FEWEST_PATIENTS: usize = 128;
-
-/// The text of a suppressed value, as in ARX.
-pub const SUPPRESSED: &str = "*";
-
-/// The fingerprint of a patient, from the text that [identifies](crate::cell::identity) him.
-#[inline]
-pub fn person(identity: &str) -> u64 {
-    push(SEED, identity)
-}
 
 /// The class of a record, by its quasi-identifiers.
 pub fn class_of<'a>(cells: impl Iterator<Item = &'a str>) -> u64 {

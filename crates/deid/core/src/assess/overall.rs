@@ -9,8 +9,8 @@ use std::fmt;
 use serde::Serialize;
 
 use super::threshold::{Level, convention};
-use super::{Grade, Joined, Recipient, Risk};
-use crate::plan::ReleaseModel;
+use super::{Grade, Joined, Risk};
+use crate::recipient::{Recipient, ReleaseModel};
 
 /// The figures of Annex D for one table or join.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]

@@ -4,10 +4,10 @@
 //! wait in a bounded buffer. They are grouped by class only if it fills, or no such class exists.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_anonymity::fingerprint::{SEED, push};
 
 use super::diversity::Diversity;
 use super::tally::{Tally, under};
-use super::{SEED, push};
 use crate::cell::meaning;
 
 /// The size of the buffer, in bytes.
@@ -182,8 +182,8 @@ mod tests {
 
     use proptest::prelude::*;
 
-    use super::super::spread;
     use super::*;
+    use medveil_anonymity::fingerprint::spread;
 
     #[test]
     fn spellings_of_one_number_have_one_meaning() {

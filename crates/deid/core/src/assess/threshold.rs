@@ -10,7 +10,7 @@ pub use medveil_anonymity::threshold::{BENCHMARKS, Benchmark};
 use serde::Serialize;
 
 use crate::kind::Text;
-use crate::plan::ReleaseModel;
+use crate::recipient::ReleaseModel;
 
 /// The usual benchmark for a release model. Its class size is also the limit of GB/T 42460-2023,
 /// D.1.5, an informative annex.

@@ -21,8 +21,8 @@ use serde::Serialize;
 use super::numbers::{Numbers, correlation};
 use super::sample::{Cells, Row, SampledValue};
 use super::{ColumnSpec, Spec, Whose, both};
-use crate::action::Change;
 use crate::as_json;
+use crate::effect::Change;
 use crate::kind::{Kind, Text};
 
 /// The utility figures of a table.

@@ -14,7 +14,6 @@ use super::encoding::{Encoding, UTF8_MARK, ends_in_returns, in_own_encoding, rep
 use crate::code::calendar::Order;
 use crate::error::{Place, TableError, Trouble};
 use crate::kind::Text;
-use crate::plan::Plan;
 
 /// The dialect of a CSV file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,17 +75,6 @@ pub struct Hints {
     pub dates: Order,
     /// Whether every row is a record, as in a release. Then nothing looks for rows that are none.
     pub clean: bool,
-}
-
-impl Hints {
-    /// Adds the plan's statements about the data where the user makes none.
-    pub fn with(self, plan: &Plan) -> Hints {
-        let dates = match self.dates {
-            Order::Undeclared => plan.head.date_order.unwrap_or_default(),
-            said => said,
-        };
-        Hints { dates, ..self }
-    }
 }
 
 const CANDIDATES: [u8; 4] = *b",;\t|";

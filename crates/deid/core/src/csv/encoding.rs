@@ -12,8 +12,7 @@ use encoding_rs::{
     SHIFT_JIS, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252, X_USER_DEFINED,
 };
 
-use crate::detect;
-use crate::error::{TableError, Trouble};
+use crate::error::{InvalidByte, TableError, Trouble};
 
 /// The encodings that can be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -220,7 +219,7 @@ fn speaks_chinese(words: &[&[u8]]) -> bool {
     let words = &words[..words.len().min(200)];
     let known = |word: &&&[u8]| {
         let text = GB18030.decode_without_bom_handling_and_without_replacement(word);
-        text.is_some_and(|text| detect::is_known_word(&text))
+        text.is_some_and(|text| medveil_detect::is_known_word(&text))
     };
     let known = words.iter().filter(known).count();
     known > 0 && known * 10 >= words.len()
@@ -391,14 +390,6 @@ pub fn replace_returns(text: &mut [u8]) {
     for byte in text.iter_mut().filter(|byte| **byte == b'\r') {
         *byte = b'\n';
     }
-}
-
-/// Carries a byte that the encoding doesn't have through `std::io`.
-#[derive(Clone, Copy, Debug, thiserror::Error)]
-#[error("not valid {encoding}: byte {offset}")]
-pub(crate) struct InvalidByte {
-    pub(crate) encoding: &'static str,
-    pub(crate) offset: u64,
 }
 
 /// Converts a whole file to UTF-8, unless it is in UTF-8 or GB 18030, and its line ends to line

@@ -7,12 +7,15 @@ use std::fmt::Write;
 use medveil_detect::{ColumnFinding, Language};
 use serde_json::Value;
 
-use crate::action::{Cell, Change, Effect, Secret, Site};
+use crate::action::{Cell, Secret, Site};
 use crate::confirmation::{DRAFTED_PLAN, DRAFTED_RULE};
+use crate::effect::{Change, Effect};
 use crate::hierarchy;
 use crate::kind::{Class, Kind};
-use crate::plan::{Plan, ReleaseModel};
-use crate::study::{MasterKey, Study, Suite};
+use crate::plan::Plan;
+use crate::prf::Suite;
+use crate::recipient::ReleaseModel;
+use crate::study::{MasterKey, Study};
 
 /// Drafts a plan in TOML for the columns in each of `tables`. [`Plan::from_toml`] can read it.
 ///

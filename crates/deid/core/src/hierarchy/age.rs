@@ -15,8 +15,8 @@ use serde_json::Number;
 use super::builder::{BuildError, build};
 use super::intervals::{BOTTOM, IntervalLabels, Intervals};
 use super::{Hierarchy, HierarchySpec, Method};
-use crate::action::{Parameter, ParameterError, Shape, parameters};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape, parameters};
 
 /// Ages as intervals.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,7 +108,7 @@ mod tests {
 
     use super::super::builder::tests::{between, fault, row_of};
     use super::super::{BuildError, HierarchySpec, Reason};
-    use crate::action::Refusal;
+    use crate::refusal::Refusal;
 
     #[test]
     fn ages_climb_in_completed_years_whatever_their_unit() {

@@ -6,7 +6,8 @@ use medveil_identifiers::decimal::DecimalError;
 
 use super::file::FileError;
 use super::{Hierarchy, HierarchyError};
-use crate::action::{ParameterError, Refusal};
+use crate::parameter::ParameterError;
+use crate::refusal::Refusal;
 
 /// The label at the last level of a built hierarchy, which covers everything. ARX and this product
 /// also write it for a suppressed value.

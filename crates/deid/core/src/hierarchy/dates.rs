@@ -11,10 +11,12 @@ use serde::{Deserialize, Serialize};
 
 use super::builder::{BuildError, LabelBuilder, Reason, build};
 use super::{Hierarchy, HierarchySpec, Method};
-use crate::action::{AgeDay, Parameter, ParameterError, Refusal, Shape, parameters};
-pub use crate::code::calendar::Order as DateOrder;
 use crate::code::calendar::{Date, Local, Order, Precision, days_from_civil};
 use crate::kind::Text;
+use crate::parameter::{AgeDay, Parameter, ParameterError, Shape, parameters};
+use crate::refusal::Refusal;
+
+pub use crate::code::calendar::Order as DateOrder;
 
 /// Dates as periods.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,7 +42,7 @@ impl Default for Dates {
             levels: vec![Month, Quarter, Year, FiveYears, Decade],
             order: DateOrder::default(),
             top: None,
-            as_of: crate::action::AS_OF.to_owned(),
+            as_of: crate::parameter::AS_OF.to_owned(),
             other: None,
         }
     }
@@ -147,7 +149,7 @@ impl Dates {
                 "`levels` 须为由短到长的时间单位，如 [\"month\", \"year\"]"
             ));
         }
-        let as_of = crate::action::day("as-of", &self.as_of)?;
+        let as_of = crate::parameter::day("as-of", &self.as_of)?;
         let newest = match self.top {
             None => None,
             Some(top @ 1..=150) => Some(as_of.year() - i32::from(top)),

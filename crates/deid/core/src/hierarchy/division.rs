@@ -10,9 +10,10 @@ use serde::{Deserialize, Serialize};
 
 use super::builder::{BuildError, LabelBuilder, Reason, build};
 use super::{Hierarchy, HierarchySpec, Method};
-use crate::action::{Parameter, ParameterError, Refusal, Shape, parameters};
 use crate::code::{address, division};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape, parameters};
+use crate::refusal::Refusal;
 
 /// Addresses and divisions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

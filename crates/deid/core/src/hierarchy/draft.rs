@@ -20,7 +20,7 @@ use crate::code::calendar::{Date, Order};
 use crate::code::{postcode, zip3};
 use crate::input::value::DateFormat;
 use crate::kind::Kind;
-use crate::study::FIRST_DAY;
+use crate::parameter::FIRST_DAY;
 
 /// Drafts the hierarchy of a column. `values` are its distinct values. Without values, the kind
 /// alone decides.
@@ -351,7 +351,7 @@ fn intervals(values: &[&str]) -> Option<HierarchySpec> {
         // The number is read from text, so that a tenth is exact.
         let text = decimal.to_string();
         serde_json::from_str(&text).ok().filter(|number| {
-            crate::action::decimal_setting("", number)
+            crate::parameter::decimal_setting("", number)
                 .is_ok_and(|again| again.compare(decimal).is_ok_and(|o| o.is_eq()))
         })
     };

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::builder::{BuildError, LabelBuilder, Reason, build};
 use super::{Hierarchy, HierarchySpec, Method};
-use crate::action::parameters;
 use crate::kind::Text;
+use crate::parameter::parameters;
 
 /// A value, or `*`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

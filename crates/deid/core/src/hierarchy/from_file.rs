@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use super::builder::BuildError;
 use super::{Hierarchy, HierarchySpec, Method, file};
-use crate::action::{Parameter, ParameterError, Shape, parameters};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape, parameters};
 
 /// A hierarchy in a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

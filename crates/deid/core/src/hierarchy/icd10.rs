@@ -9,9 +9,10 @@ use serde::{Deserialize, Serialize};
 
 use super::builder::{BuildError, LabelBuilder, Reason, build};
 use super::{Hierarchy, HierarchySpec, Method};
-use crate::action::{Parameter, ParameterError, Refusal, Shape, parameters};
 use crate::code::icd10;
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape, parameters};
+use crate::refusal::Refusal;
 
 /// Diagnosis codes along the classification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,12 +12,12 @@ use medveil_identifiers::decimal::Decimal;
 use serde::{Deserialize, Serialize};
 use serde_json::Number;
 
+use super::bins::{Bins, Edges};
 use super::builder::{BuildError, LabelBuilder, Reason, build};
-use super::{Hierarchy, HierarchySpec, Method};
-use crate::action::generalize::age;
-use crate::action::generalize::bins::{Bins, Edges};
-use crate::action::{Parameter, ParameterError, Refusal, Shape, decimal_setting, parameters};
+use super::{Hierarchy, HierarchySpec, Method, written_age};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape, decimal_setting, parameters};
+use crate::refusal::Refusal;
 
 /// Numbers as intervals.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -208,7 +208,7 @@ impl IntervalLabels {
     }
 
     fn number(&self, text: &str) -> Result<Decimal, Refusal> {
-        if self.ages { age::in_years(text) } else { Ok(Decimal::read(text)?) }
+        if self.ages { written_age::in_years(text) } else { Ok(Decimal::read(text)?) }
     }
 
     fn read(&self, text: &str) -> Result<Meaning, Reason> {

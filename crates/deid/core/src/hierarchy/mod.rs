@@ -14,6 +14,7 @@
 //! writes hierarchy files.
 
 pub mod age;
+pub(crate) mod bins;
 mod builder;
 pub mod dates;
 pub mod division;
@@ -27,6 +28,7 @@ mod order;
 pub mod ordering;
 pub mod prefix;
 mod spec;
+pub(crate) mod written_age;
 
 pub use builder::{BuildError, ROOT, Reason};
 pub use dates::{days_in, days_of};

@@ -3,8 +3,7 @@
 
 use medveil_identifiers::decimal::Decimal;
 
-use super::HierarchySpec;
-use crate::action::generalize::age;
+use super::{HierarchySpec, written_age};
 use crate::code::calendar::Date;
 
 impl HierarchySpec {
@@ -13,7 +12,7 @@ impl HierarchySpec {
     /// first, then values without a place in that order.
     pub fn arrange(&self, values: &mut Vec<String>) {
         let key = |value: &str| match self {
-            HierarchySpec::Age(_) => age::in_years(value).ok().and_then(units),
+            HierarchySpec::Age(_) => written_age::in_years(value).ok().and_then(units),
             HierarchySpec::Dates(spec) => {
                 let parsed = Date::parse_as(value, spec.order);
                 parsed.map(|parsed| i128::from(parsed.date.day_number()))

@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use super::builder::{BuildError, LabelBuilder, Reason, build};
 use super::{Hierarchy, HierarchySpec, Method};
-use crate::action::{Parameter, ParameterError, Shape, parameters};
 use crate::kind::Text;
+use crate::parameter::{Parameter, ParameterError, Shape, parameters};
 
 /// Values in an order, as groups of neighbours.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -14,10 +14,9 @@ use serde_json::{Map, Value};
 
 use super::builder::BuildError;
 use super::{Hierarchy, age, dates, division, flat, from_file, icd10, intervals, ordering, prefix};
-use crate::action::{AgeDay, Parameter, ParameterError, Shape};
 use crate::code::calendar::Date;
 use crate::kind::Text;
-use crate::plan::unknown_field_help;
+use crate::parameter::{AgeDay, Parameter, ParameterError, Shape, unknown_field_help};
 
 /// The specification of a column's hierarchy. In a plan, it is a name, `"icd-10"`, or a table,
 /// `{ intervals = { widths = [5, 10] } }`.
@@ -159,7 +158,7 @@ impl HierarchySpec {
     }
 
     fn settings(&self) -> Value {
-        use crate::action::{all_parameters, beyond_default};
+        use crate::parameter::{all_parameters, beyond_default};
         match self {
             HierarchySpec::Intervals(spec) => all_parameters(spec),
             HierarchySpec::Age(spec) => beyond_default(spec),

@@ -50,7 +50,7 @@ impl Crosswalk {
         *self.pseudonyms.lock().unwrap_or_else(PoisonError::into_inner) = Pseudonyms::default();
     }
 
-    pub(super) fn add(&self, patient: &str, pseudonym: &str) {
+    pub(crate) fn add(&self, patient: &str, pseudonym: &str) {
         self.pseudonyms.lock().unwrap_or_else(PoisonError::into_inner).add([patient, pseudonym]);
     }
 

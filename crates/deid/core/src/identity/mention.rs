@@ -41,7 +41,7 @@ impl Origin {
 /// A patient's number with its issuer. Identifiers sort by value first.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Identifier {
-    pub(super) value: Box<str>,
+    pub(crate) value: Box<str>,
     /// The local name, the universal id, or both as `NAME&ID`.
     pub(super) issuer: Box<str>,
     /// The numbering within the issuer, such as `MR`.
@@ -176,7 +176,7 @@ fn issuer_name(name: &str) -> &str {
 }
 
 /// Whether staff might enter this value in place of a number that they do not have.
-pub(super) fn is_placeholder(value: &str) -> bool {
+pub(crate) fn is_placeholder(value: &str) -> bool {
     const WORDS: [&str; 9] =
         ["anon", "anonymous", "anonymized", "emergency", "noid", "pending", "temp", "test", "急诊"];
     let repeats = |byte: u8| value.bytes().all(|b| b.eq_ignore_ascii_case(&byte) || b == b'-');

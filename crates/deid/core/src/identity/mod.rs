@@ -12,15 +12,13 @@
 //! | `precedent` | the choices that a study's earlier releases have made |
 //! | `index` | applies the result during the run |
 //! | `roster`, `crosswalk` | the steward's tables that a run reads and writes |
-//! | `inline` | keeps identifiers out of plans, which receipts quote |
 
 mod canonical;
 mod crosswalk;
 mod index;
-pub(crate) mod inline;
 mod linker;
 mod matching;
-mod mention;
+pub(crate) mod mention;
 mod precedent;
 mod roster;
 #[cfg(test)]

@@ -1,7 +1,8 @@
 //! Finds columns by their headers, whatever their case, width, spacing and punctuation.
 
+use medveil_detect::ColumnFinding;
+
 use crate::cell;
-use crate::detect::ColumnFinding;
 
 /// The column that a user names: the exact header, or else the only one that reads the same.
 pub fn find<'a>(columns: &'a [ColumnFinding], name: &str) -> Option<&'a ColumnFinding> {

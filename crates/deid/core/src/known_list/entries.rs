@@ -5,13 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::LazyLock;
 
+use medveil_detect::Strength;
 use medveil_identifiers::dictionary;
 use medveil_identifiers::name::{self, is_han};
 
 use super::cells::{cells, has_number, parts, words_and_numbers};
 use crate::cell::is_missing;
 use crate::csv::dialect::said_delimiter;
-use crate::detect::{self, Strength};
 use crate::input::headers;
 use crate::kind::Kind;
 
@@ -71,7 +71,7 @@ impl<'a> Entries<'a> {
         complete_name(row, &mut contents);
         let (start, is_header) = (self.values.len(), is_header(row));
         for ((column, cell), content) in row.iter().zip(contents) {
-            if is_header && (is_name_header(cell) || detect::is_header_word(cell)) {
+            if is_header && (is_name_header(cell) || medveil_detect::is_header_word(cell)) {
                 continue;
             }
             let before = self.values.len();
@@ -165,7 +165,7 @@ fn classify(rows: &[Row]) -> BTreeMap<usize, Content> {
         let is_header = is_header(row);
         for (column, cell) in row {
             let (stated, votes) = columns.entry(*column).or_insert((Content::Unknown, 0));
-            if is_header && detect::header_kind(cell).is_some_and(is_attribute) {
+            if is_header && medveil_detect::header_kind(cell).is_some_and(is_attribute) {
                 *stated = Content::Attribute.max(*stated);
             } else if is_header && (is_name_header(cell) || is_role_header(cell)) {
                 *stated = Content::Names;
@@ -197,15 +197,15 @@ fn complete_name(row: &Row, contents: &mut [Content]) {
 
 fn is_header(row: &Row) -> bool {
     let cells = || row.iter().map(|(_, cell)| cell.as_str());
-    let has_roles =
-        row.len() > 1 && cells().all(|cell| detect::is_header_word(cell) && !has_name(cell));
+    let has_roles = row.len() > 1
+        && cells().all(|cell| medveil_detect::is_header_word(cell) && !has_name(cell));
     (cells().any(is_name_header) || has_roles && cells().any(is_role_header))
         && !cells().any(has_number)
 }
 
 /// Whether a header such as `Surgeon` stands above people.
 fn is_role_header(cell: &str) -> bool {
-    detect::header_kind(cell) == Some(Kind::PersonName)
+    medveil_detect::header_kind(cell) == Some(Kind::PersonName)
 }
 
 fn is_name_header(cell: &str) -> bool {
@@ -235,7 +235,7 @@ fn is_one_word(name: &str) -> bool {
 
 fn is_address(text: &str) -> bool {
     let is_sure = |(kind, strength)| kind == Kind::Address && strength >= Strength::Pattern;
-    detect::detect_value(text).into_iter().any(is_sure)
+    medveil_detect::detect_value(text).into_iter().any(is_sure)
 }
 
 /// Whether a phrase is a department, job or degree. Baker and Ward are surnames too.

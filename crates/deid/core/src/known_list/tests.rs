@@ -82,7 +82,8 @@ fn a_list_is_the_same_in_any_encoding_and_order() {
 
 #[test]
 fn a_receipt_may_commit_to_the_earlier_decoding_of_a_list() {
-    use crate::study::{MasterKey, Study, Suite};
+    use crate::prf::Suite;
+    use crate::study::{MasterKey, Study};
     let file = encoding_rs::GB18030.encode("葛玲\n华琳\n靳亮").0;
     let read = || KnownList::read(&file).unwrap();
     let study = |list: KnownList| {

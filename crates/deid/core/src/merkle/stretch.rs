@@ -6,7 +6,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::{Builder, Hash, MAX_CHECKPOINTS};
-use crate::study::Suite;
+use crate::prf::Suite;
 
 /// Consecutive leaves of a tree.
 #[derive(BorshSerialize, BorshDeserialize)]

@@ -5,10 +5,12 @@ use serde_json::{Value, json};
 
 use super::Calendar;
 use crate::action::{
-    Action, Cell, Effect, GENERALIZE, KEEP, Method, ParameterError, Reads, Refusal, Site, Takes,
-    Transform, midnight,
+    Action, Cell, GENERALIZE, KEEP, Method, Reads, Site, Takes, Transform, midnight,
 };
 use crate::code::calendar::{Date, Precision};
+use crate::effect::Effect;
+use crate::parameter::ParameterError;
+use crate::refusal::Refusal;
 
 /// Stands in for a rule's action on dates. No plan writes it: it follows from the needs.
 #[derive(Debug)]

@@ -7,8 +7,11 @@ use medveil_errors::{Coded, Message, ThroughSerde, message, parser_error};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Calendar, Groups, Needs, Precision};
-use crate::plan::{Unmatched, unknown_field_help};
+use super::{Calendar, Needs};
+use crate::parameter::unknown_field_help;
+use crate::plan::Unmatched;
+use crate::precision::Precision;
+use crate::precision::groups::{Groups, quoted};
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
@@ -140,9 +143,4 @@ fn located(text: &str, error: &toml::de::Error) -> Message {
 
 fn syntax(error: &str) -> Message {
     parser_error(error).or_code("needs.syntax").with_help(unknown_field_help(error))
-}
-
-/// A TOML string. JSON has the same escapes, but lets DEL stand.
-pub(super) fn quoted(text: &str) -> String {
-    Value::from(text).to_string().replace('\u{7f}', "\\u007f")
 }

@@ -5,10 +5,13 @@ use medveil_schema::{Column, Table};
 use serde::Deserialize;
 
 use super::rules::width_in_days;
-use super::{Calendar, Fit, PlaceLevel, Precision};
-use crate::action::{Action, Change};
+use super::{Calendar, Fit};
+use crate::action::Action;
+use crate::effect::Change;
 use crate::kind::Kind;
-use crate::plan::{Plan, ReleaseModel, Unmatched};
+use crate::plan::{Plan, Unmatched};
+use crate::precision::{PlaceLevel, Precision};
+use crate::recipient::ReleaseModel;
 
 /// Why a column cannot serve a need. The later ones say more.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -5,7 +5,7 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `file`, `precision`, `groups`, `calendar` | what a study can state |
+//! | `file`, `groups`, `calendar` | what a study can state |
 //! | `plan`, `rules`, `dates` | the plan with the needs, and the rules that follow from them |
 //! | `limits` | the needs that a plan forbids |
 //! | `selection` | the tables, columns and items that leave |
@@ -41,18 +41,16 @@ mod file;
 mod groups;
 mod limits;
 mod plan;
-mod precision;
 mod rules;
 mod selection;
-mod unmet_needs;
 
 pub use calendar::Calendar;
-pub use groups::Groups;
+
+pub use crate::precision::{Groups, PlaceLevel, Precision, UnmetNeed, UnmetNeeds};
+pub use crate::selection::Selection;
 pub use limits::{Obstacle, unmet};
 pub use medveil_anonymity::did_you_mean;
-pub use precision::{PlaceLevel, Precision};
-pub use selection::{NamedItem, Selection};
-pub use unmet_needs::{UnmetNeed, UnmetNeeds};
+pub use selection::NamedItem;
 
 /// The names by which a list asks for the formats that have records, and no columns.
 pub const RECORD_FORMATS: [&str; 3] = ["fhir", "hl7", "dicom"];

@@ -7,10 +7,12 @@
 use serde_json::{Value, json};
 
 use super::dates::TrueDates;
-use super::{Calendar, Fit, Needs, Precision, RECORD_FORMATS, is_trait};
-use crate::action::{Action, Change, GENERALIZE};
+use super::{Calendar, Fit, Needs, RECORD_FORMATS, is_trait};
+use crate::action::{Action, GENERALIZE};
+use crate::effect::Change;
 use crate::kind::Kind;
 use crate::plan::{Match, Plan, Rule, Unmatched};
+use crate::precision::Precision;
 
 impl Rule {
     /// The needed name from which the rule was derived, if it was.

@@ -9,19 +9,10 @@ use medveil_schema::{Column, Schema, Table};
 
 use super::{Fit, Needs};
 use crate::cell;
+use crate::extract::Extract;
 use crate::kind::Kind;
 use crate::plan::Plan;
-
-/// What stays in the hospital, by file. The default lets everything leave.
-#[derive(Clone, Debug, Default)]
-pub struct Selection {
-    unlisted_tables: BTreeSet<String>,
-    unlisted_columns: BTreeMap<String, BTreeSet<String>>,
-    items: BTreeMap<String, ItemsByColumn>,
-}
-
-/// The listed items of a long table, by the column that names them.
-pub type ItemsByColumn = BTreeMap<String, ItemCodes>;
+use crate::selection::{ItemsByColumn, Selection};
 
 /// A name such as `labs.value[GLU]`, as it applies to one table.
 pub struct NamedItem<'a> {
@@ -65,26 +56,14 @@ impl Selection {
         }
         selection
     }
+}
 
-    pub fn has_table(&self, file: &str) -> bool {
-        !self.unlisted_tables.contains(file)
-    }
-
-    pub(crate) fn leave_out(&mut self, tables: impl IntoIterator<Item = String>) {
-        self.unlisted_tables.extend(tables);
-    }
-
-    pub fn has_column(&self, file: &str, column: &str) -> bool {
-        self.unlisted_columns.get(file).is_none_or(|unlisted| !unlisted.contains(column))
-    }
-
-    pub fn unlisted_columns(&self) -> &BTreeMap<String, BTreeSet<String>> {
-        &self.unlisted_columns
-    }
-
-    /// `None` if all rows of the table leave.
-    pub fn items(&self, file: &str) -> Option<&ItemsByColumn> {
-        self.items.get(file)
+impl Extract {
+    /// Also withholds what the study's list leaves out of the schema.
+    #[must_use]
+    pub fn limited_by(self, plan: &Plan) -> Extract {
+        let selection = Selection::new(plan, self.schema());
+        self.with_selection(selection)
     }
 }
 

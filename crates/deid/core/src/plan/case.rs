@@ -9,8 +9,7 @@ use std::collections::BTreeSet;
 use medveil_errors::{Message, message};
 use serde::{Deserialize, Serialize};
 
-use super::{Plan, Privacy};
-use crate::assess::required_class;
+use super::{Plan, Privacy, required_class};
 use crate::kind::Text;
 
 /// The way in which a plan's requirements are meant.

@@ -1,9 +1,14 @@
 //! What a plan expects of its date shift, and how it counts the ages of the oldest.
 
-use super::{Plan, ReleaseModel};
-use crate::action::{Action, AgeDay, Change};
-use crate::assess::Knowledge;
+use super::Knowledge;
+use crate::action::Action;
+use crate::code::calendar::Order;
+use crate::csv::dialect::Hints;
+use crate::effect::Change;
 use crate::kind::Kind;
+use crate::parameter::AgeDay;
+use crate::plan::Plan;
+use crate::recipient::ReleaseModel;
 use crate::study::Study;
 
 impl Plan {
@@ -55,5 +60,16 @@ impl Plan {
         self.top_age_at_last_date().is_some()
             && self.recodes_locally()
             && !self.relies_on_shift(study)
+    }
+}
+
+impl Hints {
+    /// Adds the plan's statements about the data where the user makes none.
+    pub fn with(self, plan: &Plan) -> Hints {
+        let dates = match self.dates {
+            Order::Undeclared => plan.head.date_order.unwrap_or_default(),
+            said => said,
+        };
+        Hints { dates, ..self }
     }
 }

@@ -37,20 +37,28 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use crate::action::{self, Action, AgeDay, Change};
+use crate::action::{self, Action};
 use crate::cell;
 use crate::code::calendar::Date;
-pub use crate::code::calendar::Order as DateOrder;
+use crate::effect::Change;
 use crate::hierarchy::HierarchySpec;
 use crate::kind::{Class, Kind};
-use crate::study::Suite;
+use crate::parameter::AgeDay;
+use crate::prf::Suite;
+
+pub use crate::code::calendar::Order as DateOrder;
+pub use crate::recipient::ReleaseModel;
+pub use knowledge::{Knowledge, required_class};
 
 pub mod builtin;
 mod case;
 mod dates;
+mod image_decisions;
 mod images;
+pub(crate) mod knowledge;
 pub mod microsoft;
 mod notes;
+mod numbers;
 mod parse;
 pub mod recoded;
 mod recoding;
@@ -62,7 +70,6 @@ pub use case::{Case, Circumstance, Strength};
 pub use images::{BurnedIn, Clean, Images, Retain};
 pub use notes::{Notes, PathPart};
 pub use parse::PlanError;
-pub(crate) use parse::unknown_field_help;
 pub use recoding::LOCAL;
 pub use text_rules::TextRules;
 
@@ -129,18 +136,6 @@ pub enum RecordOrder {
     Random,
     /// The order of the source.
     Source,
-}
-
-/// The recipients of the release (GB/T 37964-2019, 5.2; GB/T 42460-2023, 5).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ReleaseModel {
-    /// Anybody.
-    Public,
-    /// Named recipients under contract.
-    Controlled,
-    /// Recipients who must keep it in a protected environment. Medveil does not enforce that.
-    Enclave,
 }
 
 /// The treatment of data that no rule matches.

@@ -15,6 +15,7 @@ use crate::action::{self, Action, METHODS};
 use crate::kind::Kind;
 use crate::metric::Metric;
 use crate::model::{Model, ModelError};
+use crate::parameter::unknown_field_help;
 
 /// The reason why a plan cannot be read, with its place.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -343,16 +344,6 @@ fn check_privacy(privacy: &Privacy) -> Result<(), Message> {
         }
         None => Ok(()),
     }
-}
-
-/// Makes `did you mean ...` from serde's "unknown field `x`, expected one of `a`, `b`".
-pub(crate) fn unknown_field_help(message: &str) -> Option<Message> {
-    let mut words = message.split('`').skip(1).step_by(2);
-    if !(message.contains("unknown field") || message.contains("unknown variant")) {
-        return None;
-    }
-    let found = words.next()?.to_owned();
-    did_you_mean(&found, words)
 }
 
 #[cfg(test)]

@@ -5,18 +5,16 @@
 
 use super::{Plan, Rule};
 pub use crate::action::generalize::place::{Category, may_be_address};
-use crate::action::{Action, AgeDay, GENERALIZE, ParameterError, Site, Transform};
+use crate::action::{Action, GENERALIZE, Site, Transform};
 use crate::code::address::Level;
 use crate::kind::Kind;
-use crate::needs::{PlaceLevel, Precision};
+use crate::parameter::{AgeDay, ParameterError};
+use crate::precision::{PlaceLevel, Precision};
 
 impl Rule {
     /// Whether it applies only to variables that the study needs.
     pub fn is_conditional(&self) -> bool {
-        self.action.method() == GENERALIZE && {
-            let parameters = self.action.parameters();
-            parameters[AS_NEEDED] == true && parameters["to"].is_null()
-        }
+        self.action.is_conditional()
     }
 }
 

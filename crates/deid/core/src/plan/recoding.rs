@@ -9,8 +9,7 @@ use medveil_errors::{ThroughSerde, message, phrase};
 use serde::{Deserialize, Serialize};
 
 use super::parse::MAX_WEIGHT;
-use super::{Case, Knows, Linked, Plan, Privacy, Strength};
-use crate::assess::Knowledge;
+use super::{Case, Knowledge, Knows, Linked, Plan, Privacy, Strength};
 use crate::cell::same_header;
 use crate::hierarchy::HierarchySpec;
 use crate::kind::Kind;

@@ -6,10 +6,11 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::action::{METHODS, Parameter, ParameterError, Shape};
+use crate::action::METHODS;
 use crate::hierarchy;
 use crate::kind::{Class, Kind, Text};
 use crate::metric::Metric;
+use crate::parameter::{Parameter, ParameterError, Shape, required};
 
 /// The JSON Schema (draft 2020-12) for plans in JSON. TOML editors use it for plans in TOML, too.
 pub fn schema() -> Value {
@@ -374,43 +375,10 @@ fn of_shape(shape: &Shape) -> Value {
     }
 }
 
-/// Returns the error of a method's parser for these settings, if there is one.
-type Refuses<'a> = &'a dyn Fn(Value) -> Option<ParameterError>;
-
 fn refuses_hierarchy(
     method: &'static hierarchy::Method,
 ) -> impl Fn(Value) -> Option<ParameterError> {
     |settings| (method.parse)(settings).err()
-}
-
-/// The settings that a method requires, found by the errors of its parser.
-pub(crate) fn required(parameters: &[Parameter], refuses: Refuses<'_>) -> Vec<&'static str> {
-    let mut given = Map::new();
-    let mut required = Vec::new();
-    while let Some(error) = refuses(Value::Object(given.clone())) {
-        let text = error.to_string();
-        let missing = text.strip_prefix("missing field `").and_then(|rest| rest.split('`').next());
-        let Some(parameter) =
-            parameters.iter().find(|p| Some(p.name) == missing && !given.contains_key(p.name))
-        else {
-            break;
-        };
-        required.push(parameter.name);
-        given.insert(parameter.name.to_owned(), example(&parameter.shape));
-    }
-    required
-}
-
-fn example(shape: &Shape) -> Value {
-    match shape {
-        Shape::Boolean => json!(true),
-        Shape::Integer(low, _) => json!(low),
-        Shape::Number(low, high) => json!(low.max(high.min(1.0))),
-        Shape::Text => json!("x"),
-        Shape::Choice(words) => json!(words.first()),
-        Shape::List(item) => json!([example(item)]),
-        Shape::Any => Value::Null,
-    }
 }
 
 fn images() -> Value {

@@ -3,9 +3,9 @@
 use medveil_identifiers::kind_set::KindSet;
 use medveil_notes::DEMOGRAPHICS;
 
-use super::Plan;
-use crate::action::{Change, ShiftDate};
-use crate::assess::Knowledge;
+use super::{Knowledge, Plan};
+use crate::action::ShiftDate;
+use crate::effect::Change;
 use crate::kind::Kind;
 
 /// Settings of `clean-text` that are not among its parameters.
@@ -70,7 +70,8 @@ mod tests {
     use super::*;
     use crate::action::{Cell, Secret, Site};
     use crate::plan::builtin;
-    use crate::study::{MasterKey, Study, Suite};
+    use crate::prf::Suite;
+    use crate::study::{MasterKey, Study};
 
     fn plan(name: &str) -> Plan {
         Plan::from_toml(builtin::text(name).unwrap()).unwrap()

@@ -1,8 +1,8 @@
 //! The results of a workload in words.
 
+use medveil_detect::Language;
 use medveil_words::Words;
 
-use crate::detect::Language;
 use crate::kind::Text;
 use crate::utility::WorkloadReport;
 use crate::workload::TableWorkload;

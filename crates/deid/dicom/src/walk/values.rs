@@ -1,8 +1,7 @@
 //! Writes the values that an action changes.
 
 use dicom_core::VR;
-use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
-use medveil_deid_core::spans::PlainText;
+use medveil_deid_core::action::{Cell, Effect, PlainText, Refusal, Secret};
 
 use super::{Stop, Walk};
 use crate::actions::Operand;

@@ -11,7 +11,7 @@ use medveil_table::ParquetPart;
 use medveil_table::csv::Unquoted;
 
 use super::archive::MemberFault;
-use super::{Scope, sheets, statistical};
+use super::{sheets, statistical};
 use crate::format::Format;
 use crate::formats::recognise::UnknownFile;
 use crate::formats::{documents, images};
@@ -200,6 +200,20 @@ pub fn quote_as_recorded(source: &mut Source, delimiter: u8) -> io::Result<()> {
     }
     let head = head(source.content()?)?;
     quote_fields(source, &head, Some(delimiter))
+}
+
+/// The files that count as data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Scope {
+    /// Files with a data extension and without a container, as a consortium registers them.
+    Registered,
+    /// Also workbooks and compressed files. No record is rewritten and no such file is skipped.
+    Exact,
+    /// Files with a data extension, except side files. Commands that release nothing read these.
+    ByName,
+    /// Also files whose content shows data, and archives in folders, but not the viewer on a CD.
+    /// A run releases these.
+    ByContent,
 }
 
 #[cfg(test)]

@@ -11,8 +11,8 @@ use medveil_errors::{message, phrase};
 use medveil_schema::Cells;
 use medveil_table::{Codec, Hints, Job};
 
-use super::entry::InputFile;
-use super::{Scope, archive, declared, parts, statistical};
+use super::entry::{InputFile, Scope};
+use super::{archive, declared, parts, statistical};
 use crate::format::Format;
 use crate::formats::MAX_RECORD;
 use crate::housekeeping;

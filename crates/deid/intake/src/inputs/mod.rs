@@ -32,13 +32,13 @@ use crate::formats::images;
 use crate::housekeeping;
 use crate::layouts::reading;
 use crate::loss::Loss;
-use crate::losses::gaps;
 use crate::source::data_files::stem;
 use crate::source::{Sources, UnreadableFile, holds_data, is_data};
 use crate::source_error::{SourceError, read_error};
 use crate::spool::{self, SpoolFile};
 use crate::statements::Layouts;
 
+pub use self::entry::Scope;
 pub use self::entry::quote_as_recorded;
 pub use crate::source::data_files::head;
 pub use delimiters::{check_delimiter, follow_delimiter};
@@ -60,20 +60,6 @@ pub(crate) mod statistical;
 mod table_logs;
 pub(crate) mod tar;
 mod unsupported;
-
-/// The files that count as data.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Scope {
-    /// Files with a data extension and without a container, as a consortium registers them.
-    Registered,
-    /// Also workbooks and compressed files. No record is rewritten and no such file is skipped.
-    Exact,
-    /// Files with a data extension, except side files. Commands that release nothing read these.
-    ByName,
-    /// Also files whose content shows data, and archives in folders, but not the viewer on a CD.
-    /// A run releases these.
-    ByContent,
-}
 
 /// Lists the data of `inputs`. A fault of a named file is an error. Faults of files in folders and
 /// archives are collected in [`Sources::unreadable`].
@@ -250,7 +236,7 @@ impl Intake<'_> {
                 Ok(_) if crate::secret_files::is_folder_of_records(&path) => {}
                 Ok(_) if file == INCOMPLETE_FOLDER => {
                     if stored.read_dir().is_ok_and(|mut held| held.next().is_some()) {
-                        let bytes = gaps::size_below(&stored);
+                        let bytes = housekeeping::size_below(&stored);
                         self.sources.gaps.push(Loss::of_transfer(name.clone(), bytes));
                         self.sources.skip(&path, name);
                     }
@@ -474,6 +460,7 @@ mod tests {
     use std::io::Write as _;
 
     use super::*;
+    use crate::losses::gaps;
 
     #[test]
     fn an_unfinished_transfer_in_an_archive_is_a_loss() {

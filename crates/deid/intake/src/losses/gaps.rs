@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, Read as _};
-use std::path::Path;
 
 use medveil_dicom::Image;
 use medveil_dicom::exchange::{Instance, directory_entries};
@@ -102,15 +101,6 @@ pub fn listed_in(file: &Image) -> io::Result<Option<Vec<(String, String)>>> {
 fn is_directory(image: &Image) -> bool {
     let name = image.name.rsplit('/').next().unwrap_or_default();
     name.to_ascii_uppercase().starts_with("DICOMDIR")
-}
-
-/// A receiver may be moving these files, so those that cannot be found count as empty.
-pub(crate) fn size_below(folder: &Path) -> u64 {
-    let size = |entry: std::fs::DirEntry| match entry.metadata() {
-        Ok(found) if found.is_dir() => size_below(&entry.path()),
-        found => found.map_or(0, |found| found.len()),
-    };
-    folder.read_dir().into_iter().flatten().flatten().map(size).sum()
 }
 
 /// The name of the loss of pixels.

@@ -397,7 +397,9 @@ pub(crate) fn stated_hints(options: Hints, layout: &StatedLayout) -> Hints {
 mod tests {
     use super::*;
     use crate::discovery::only;
-    use crate::inputs::{self as intake, Scope, discover_plain};
+    use crate::inputs as intake;
+    use crate::inputs::discover_plain;
+    use crate::inputs::entry::Scope;
 
     fn file(folder: &Path, name: &str, content: &[u8]) -> PathBuf {
         let path = folder.join(name);

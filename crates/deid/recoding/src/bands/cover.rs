@@ -3,34 +3,34 @@
 use std::rc::Rc;
 
 /// One trait of a label: a number, the id of a category, or [`HIDDEN`].
-pub(super) type Mark = i64;
+pub(crate) type Mark = i64;
 
 /// A missing value, which covers everybody.
-pub(super) const HIDDEN: Mark = Mark::MIN;
+pub(crate) const HIDDEN: Mark = Mark::MIN;
 
 /// One trait of a patient.
 #[derive(Clone, Default)]
-pub(super) struct TraitValue {
+pub(crate) struct TraitValue {
     /// The categories that contain the value, each with its loss. The finest comes first.
-    pub(super) categories: Rc<[(Mark, f64)]>,
-    pub(super) number: Option<Tolerance>,
+    pub(crate) categories: Rc<[(Mark, f64)]>,
+    pub(crate) number: Option<Tolerance>,
     /// The loss for each squared step between a number and its label.
-    pub(super) step_loss: f64,
-    pub(super) hidden_loss: f64,
+    pub(crate) step_loss: f64,
+    pub(crate) hidden_loss: f64,
 }
 
 /// A number, and the range of labels that may stand for it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Tolerance {
-    pub(super) high: Mark,
-    pub(super) low: Mark,
-    pub(super) value: Mark,
+pub(crate) struct Tolerance {
+    pub(crate) high: Mark,
+    pub(crate) low: Mark,
+    pub(crate) value: Mark,
 }
 
-pub(super) type Patient = Vec<TraitValue>;
+pub(crate) type Patient = Vec<TraitValue>;
 
 /// The labels that patients may join, each with its number.
-pub(super) struct OpenLabels(Vec<(Vec<Mark>, usize)>);
+pub(crate) struct OpenLabels(Vec<(Vec<Mark>, usize)>);
 
 impl TraitValue {
     /// `None` if the mark would be false.
@@ -49,7 +49,7 @@ impl TraitValue {
 impl Tolerance {
     /// The label of a class: the number that all members accept and that is closest to their mean,
     /// which keeps regression slopes nearly unbiased. `None` if there is no such number.
-    pub(super) fn common(members: impl Iterator<Item = Option<Tolerance>>) -> Option<Mark> {
+    pub(crate) fn common(members: impl Iterator<Item = Option<Tolerance>>) -> Option<Mark> {
         let (mut low, mut high) = (Mark::MIN, Mark::MAX);
         let (mut sum, mut count) = (0.0, 0.0);
         for member in members {
@@ -63,7 +63,7 @@ impl Tolerance {
 }
 
 /// What the `members` lose under the finest label that covers them all.
-pub(super) fn class_loss(patients: &[Patient], members: &[usize]) -> f64 {
+pub(crate) fn class_loss(patients: &[Patient], members: &[usize]) -> f64 {
     let Some(first) = members.first() else { return 0.0 };
     let mut sum = 0.0;
     for (at, own) in patients[*first].iter().enumerate() {
@@ -86,14 +86,14 @@ fn trait_loss(patients: &[Patient], members: &[usize], at: usize, mark: Mark) ->
 }
 
 impl OpenLabels {
-    pub(super) fn new(labels: impl Iterator<Item = Vec<Mark>>) -> OpenLabels {
+    pub(crate) fn new(labels: impl Iterator<Item = Vec<Mark>>) -> OpenLabels {
         let mut labels: Vec<_> = labels.zip(0..).collect();
         labels.sort_unstable();
         OpenLabels(labels)
     }
 
     /// The number of the label that covers a patient with the least loss, and that loss.
-    pub(super) fn best(&self, patient: &Patient) -> Option<(usize, f64)> {
+    pub(crate) fn best(&self, patient: &Patient) -> Option<(usize, f64)> {
         let mut best = None;
         search(&self.0, patient, (0, 0.0), &mut best);
         best

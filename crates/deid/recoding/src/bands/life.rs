@@ -1,10 +1,10 @@
 //! The years that may stand for an age or a birth. Infants, children and adults never share any.
 
 /// A first and a last year.
-pub(super) type Years = [i64; 2];
+pub(crate) type Years = [i64; 2];
 
 /// The most by which a label may differ from an adult's age, unless the study states a width.
-pub(super) const ADULT_REACH: i64 = 10;
+pub(crate) const ADULT_REACH: i64 = 10;
 
 const CHILD_REACH: i64 = 3;
 
@@ -15,14 +15,14 @@ const ADULT_AGE: i64 = 18;
 const INFANT_YEARS: i64 = 2;
 
 /// The labels of an age. A band around any of them that reaches the age stays within its stage.
-pub(super) fn labels_of_age(age: i64) -> Years {
+pub(crate) fn labels_of_age(age: i64) -> Years {
     let [first, last] = stage(age);
     let reach = if age < ADULT_AGE { CHILD_REACH } else { ADULT_REACH };
     [(age - reach).max((age + first + 1) / 2), (age + reach).min((age + last) / 2)]
 }
 
 /// The labels of a year of birth, for a patient whose records begin in the year `seen`.
-pub(super) fn labels_of_birth(born: i64, seen: i64) -> Years {
+pub(crate) fn labels_of_birth(born: i64, seen: i64) -> Years {
     let [youngest, oldest] = match seen - born {
         age @ ..=INFANT_YEARS => [age; 2],
         // The eighteenth birthday may still have been to come.
@@ -33,21 +33,21 @@ pub(super) fn labels_of_birth(born: i64, seen: i64) -> Years {
 }
 
 /// The usual band of this width, such as 60 to 64, cut at the ends of the age's stage.
-pub(super) fn band_of_age(age: i64, width: i64) -> Years {
+pub(crate) fn band_of_age(age: i64, width: i64) -> Years {
     let ([low, high], [first, last]) = (aligned(age, width), stage(age));
     [low.max(first), high.min(last)]
 }
 
 /// The usual band of this width, such as 1960 to 1964. It is the year alone if the band's middle
 /// would put the patient into another stage.
-pub(super) fn band_of_birth(born: i64, seen: i64, width: i64) -> Years {
+pub(crate) fn band_of_birth(born: i64, seen: i64, width: i64) -> Years {
     let band = aligned(born, width);
     let (age, apparent_age) = (seen - born, seen - (band[0] + band[1]) / 2);
     if age > INFANT_YEARS && stage(age) == stage(apparent_age) { band } else { [born; 2] }
 }
 
 /// Numbers the ranges, such as `40-44`, that may be merged with each other.
-pub(super) fn family_of_range([low, high]: Years, width: Option<i64>) -> i64 {
+pub(crate) fn family_of_range([low, high]: Years, width: Option<i64>) -> i64 {
     let stage = if high == 0 { 0 } else { 1 + i64::from(low >= ADULT_AGE) };
     3 * width.map_or(0, |width| low / width) + stage
 }

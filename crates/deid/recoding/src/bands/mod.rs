@@ -7,36 +7,9 @@
 //! | module | job |
 //! |---|---|
 //! | `ruler`, `life`, `banding` | read numbers and dates, and find the labels that each accepts |
-//! | `minorities` | the wider category of an ethnic group |
-//! | `grouping`, `windows` | form the classes of new patients |
-//! | `cover`, `traits`, `regroup` | let newcomers join earlier classes, and place rare patients |
-//! | `later_ages` | add the years that have passed to the first age |
-//! | `bounds` | the bands that the recipient gets |
-//! | `shortfall`, `conflict` | find the needs that are not met, and the ways out |
+//! | `cover` | the range of labels that a value accepts |
 
-mod banding;
-pub(super) mod bounds;
-mod conflict;
-mod cover;
-mod grouping;
-pub(super) mod later_ages;
-mod life;
-pub(super) mod minorities;
-mod regroup;
-mod ruler;
-pub(super) mod shortfall;
-mod traits;
-mod windows;
-
-use medveil_deid_core::assess::SUPPRESSED;
-
-pub(super) use self::banding::Banding;
-pub use self::bounds::{Band, TraitOutcome};
-pub(super) use self::conflict::Attempt;
-pub use self::conflict::{Conflict, WayOut};
-pub(super) use self::grouping::{Grouper, Grouping, Windows};
-pub(super) use self::traits::{label_loss, shown_label};
-
-pub(super) fn is_hidden(label: &str) -> bool {
-    label.is_empty() || label == SUPPRESSED
-}
+pub(crate) mod banding;
+pub(crate) mod cover;
+pub(crate) mod life;
+pub(crate) mod ruler;

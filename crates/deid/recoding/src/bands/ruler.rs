@@ -6,7 +6,7 @@ use super::cover::Mark;
 use crate::scale::{LabelForm, POOLED, ValueScale};
 
 #[derive(Clone)]
-pub(super) enum Ruler {
+pub(crate) enum Ruler {
     /// `per_unit` is 1 if all numbers are whole, however they are written.
     Numbers { per_unit: Mark, decimals: usize },
     /// A step is a year if all dates are a first of January, and otherwise a day.
@@ -15,7 +15,7 @@ pub(super) enum Ruler {
 
 impl Ruler {
     /// `None` for categories and for ranges such as `40-49`.
-    pub(super) fn new(scale: &ValueScale) -> Option<Ruler> {
+    pub(crate) fn new(scale: &ValueScale) -> Option<Ruler> {
         match scale.form {
             LabelForm::Number(decimals) => {
                 let mut numbers = scale.texts().filter_map(|text| scale.form.read(text));
@@ -36,7 +36,7 @@ impl Ruler {
     }
 
     /// An open class, such as `90+`, stands at its bound.
-    pub(super) fn read(&self, text: &str) -> Option<Mark> {
+    pub(crate) fn read(&self, text: &str) -> Option<Mark> {
         match self {
             Ruler::Numbers { per_unit, .. } => {
                 let steps = LabelForm::Number(0).read(text)? * *per_unit as f64;
@@ -49,7 +49,7 @@ impl Ruler {
         }
     }
 
-    pub(super) fn write(&self, step: Mark) -> Option<String> {
+    pub(crate) fn write(&self, step: Mark) -> Option<String> {
         match self {
             Ruler::Numbers { per_unit, decimals } => {
                 Some(format!("{:.decimals$}", step as f64 / *per_unit as f64))
@@ -67,7 +67,7 @@ impl Ruler {
     }
 
     /// The completed years of an age, or the calendar year of a birth.
-    pub(super) fn year(&self, step: Mark) -> Mark {
+    pub(crate) fn year(&self, step: Mark) -> Mark {
         match self {
             Ruler::Numbers { per_unit, .. } => step.div_euclid(*per_unit),
             Ruler::Dates { in_years: true, .. } => step,
@@ -76,11 +76,11 @@ impl Ruler {
     }
 
     /// The first and the last step of a range of years.
-    pub(super) fn steps(&self, [first, last]: [Mark; 2]) -> [Mark; 2] {
+    pub(crate) fn steps(&self, [first, last]: [Mark; 2]) -> [Mark; 2] {
         [self.start(first), self.start(last + 1) - 1]
     }
 
-    pub(super) fn start(&self, year: Mark) -> Mark {
+    pub(crate) fn start(&self, year: Mark) -> Mark {
         match self {
             Ruler::Numbers { per_unit, .. } => year * per_unit,
             Ruler::Dates { in_years: true, .. } => year,
@@ -88,12 +88,12 @@ impl Ruler {
         }
     }
 
-    pub(super) fn steps_per_year(&self) -> Mark {
+    pub(crate) fn steps_per_year(&self) -> Mark {
         self.start(2001) - self.start(2000)
     }
 
     /// The last step that does not follow a day.
-    pub(super) fn step_of_day(&self, day: i32) -> Mark {
+    pub(crate) fn step_of_day(&self, day: i32) -> Mark {
         match self {
             Ruler::Dates { in_years: false, .. } => day.into(),
             _ => self.start(civil_from_days(day).0.into()),

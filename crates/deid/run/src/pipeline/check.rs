@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use medveil_decisions::Recorded;
-use medveil_deid_core::assess::{Assessment, Earlier, Joined, Measurement, required_class};
+use medveil_deid_core::assess::{Assessment, Earlier, Joined, Measurement};
 use medveil_deid_core::delivery::Delivered;
+use medveil_deid_core::plan::required_class;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_drafting::check::objections;
 use medveil_drafting::meaning::messages::{DERIVED, TellingColumns};

@@ -8,9 +8,9 @@ use std::convert::identity;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::Knowledge;
 use medveil_deid_core::relabel::{Fact, Labeller};
 use medveil_intake::cluster;
 use medveil_intake::error::DatasetError;

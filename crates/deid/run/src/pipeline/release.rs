@@ -6,10 +6,10 @@ use std::path::Path;
 
 use medveil_decisions::{Recorded, Recorder};
 use medveil_deid_core::action::PseudonymSpaces;
-use medveil_deid_core::assess::{Assessment, Measurement, required_class};
+use medveil_deid_core::assess::{Assessment, Measurement};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::persons::{PatientColumns, Persons};
-use medveil_deid_core::plan::{Knows, Plan, Privacy};
+use medveil_deid_core::plan::{Knows, Plan, Privacy, required_class};
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_drafting::check::JoinOutputs;
 use medveil_drafting::check::objections::DisputedColumn;

@@ -4,10 +4,9 @@ use medveil_decisions::Withheld;
 use medveil_decisions::fields::{
     Derived, Duty, Field, FieldPair, FieldReader, Fields, Malformed, Place, RecordPair, SourceField,
 };
-use medveil_deid_core::action::{Cell, Effect, Refusal, Secret, Transform};
+use medveil_deid_core::action::{Cell, Effect, PlainText, Refusal, Secret, Transform};
 use medveil_deid_core::csv::encoding::{Encoding, note_text};
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::spans::PlainText;
 use medveil_deid_core::study::Record;
 use medveil_intake::formats::documents;
 use medveil_intake::formats::texts::COLUMN;

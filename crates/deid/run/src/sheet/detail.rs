@@ -10,7 +10,7 @@ use medveil_schema::{Column, Role, Table, header_key};
 use medveil_words::{Text, Words};
 use serde::{Serialize, Serializer};
 
-use super::SheetError;
+use super::model::SheetError;
 
 /// One of the finer questions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,8 +8,9 @@ use medveil_errors::{Coded, message};
 use medveil_intake::dictionary_entries::STANDARD;
 use medveil_schema::{Column, Schema, Table, dates};
 
+use super::model::{EntryId, Sheet, SheetError, Status};
 use super::places::PlaceAnswer;
-use super::{Aspect, Choice, Detail, EntryId, Facet, Sheet, SheetError, Status};
+use super::{Aspect, Choice, Detail, Facet};
 
 /// Answers to one sheet. An answer that is refused changes nothing.
 #[derive(Clone)]

@@ -9,10 +9,9 @@ use medveil_words::{Language, Text, Words, words};
 use rust_xlsxwriter::{DataValidation, Format, Formula, Workbook, XlsxError, utility};
 
 use super::import::stamp;
+use super::model::{Entry, Line, Sheet, SheetError, Status, TableLine};
 use super::preview::to_csv;
-use super::{
-    Aspect, Choice, Detail, Entry, Facet, Line, Sheet, SheetError, Status, TableLine, TraitLine,
-};
+use super::{Aspect, Choice, Detail, Facet, TraitLine};
 
 /// How a spreadsheet shows the examples.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,7 +10,7 @@ use medveil_intake::source::Source;
 use medveil_schema::{Table, table_name};
 use medveil_words::{Text, Words, words};
 
-use super::EntryId;
+use super::model::EntryId;
 
 /// The treatment of a hidden column.
 pub(super) const HIDDEN: Text =

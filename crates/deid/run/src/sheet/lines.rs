@@ -10,7 +10,7 @@ use medveil_schema::{Column, Form, KnownAs, ValueType, header_family};
 use medveil_words::Text;
 use serde::Serialize;
 
-use super::{Entry, Line};
+use super::model::{Entry, Line};
 
 /// A sort of column that raises no doubt, and can be confirmed in bulk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

@@ -9,7 +9,8 @@ use medveil_errors::message;
 use medveil_schema::variables::{Notation, Place};
 use medveil_schema::{Column, Table, ValueType};
 
-use super::{Edit, SheetError};
+use super::Edit;
+use super::model::SheetError;
 
 /// One answer for one table.
 #[derive(Clone)]

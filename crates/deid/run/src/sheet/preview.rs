@@ -26,8 +26,8 @@ use medveil_schema::{Cells, Schema, Table};
 use medveil_scratch::Spooled;
 use medveil_table::{Codec, Dialect, Hints, Protection, TableContext, Terms};
 
-use super::Example;
 use super::disputes::{self, Dispute, TableDisputes};
+use super::model::Example;
 
 pub(super) struct ExamplePreview {
     /// The request's plan, without shuffling.

@@ -22,11 +22,10 @@ use medveil_words::{Text, Words, words};
 
 use super::files::{HIDDEN, TableFiles};
 use super::lines::{self, Bulk, ColumnTraits};
+use super::model::{Entry, EntryId, Example, JoinLine, Sheet, Status, TableLine};
 use super::preview::ExamplePreview;
 use super::relations::parents;
-use super::{
-    Aspect, Detail, Entry, EntryId, Example, JoinLine, Patient, Sheet, Status, TableLine, series,
-};
+use super::{Aspect, Detail, Patient, series};
 use crate::pipeline::{self, SchemaDecision};
 
 impl Sheet {
@@ -67,8 +66,10 @@ impl Sheet {
         let hidden_text = medveil_intake::layouts::hidden::unanswered_documents(sources);
         let mut notes = proposer.notes(hidden_text.clone());
         let (mut tables, mut entries) = (Vec::new(), Vec::new());
-        for (at, table) in model.tables().iter().enumerate() {
-            let (examples, error) = preview.examples(table, &samples, job);
+        let previews = medveil_deid_core::pipeline::map(job.threads, model.tables(), |table| {
+            preview.examples(table, &samples, job)
+        });
+        for (at, (table, (examples, error))) in model.tables().iter().zip(previews).enumerate() {
             notes.extend(error.map(|error| Words::from(error.located(&proposer.names[at].0))));
             tables.push(proposer.table(at, &examples));
             for (column, examples) in examples.into_iter().enumerate() {

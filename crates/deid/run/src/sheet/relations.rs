@@ -8,7 +8,8 @@ use medveil_errors::message;
 use medveil_schema::{Schema, SchemaError, Table, ValueType, header_key};
 
 use super::choice::redefine;
-use super::{Edit, EntryId, Patient, SheetError};
+use super::model::{EntryId, SheetError};
+use super::{Edit, Patient};
 
 impl Edit<'_> {
     /// Confirms a table's patient and joins.

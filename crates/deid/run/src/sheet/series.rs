@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use medveil_intake::dictionary_entries::reads_file_name;
 use medveil_schema::Table;
 
-use super::{Detail, Entry, TableLine};
+use super::Detail;
+use super::model::{Entry, TableLine};
 
 impl TableLine {
     /// Groups the patients' files of which the sheet says the same. Any other table is alone.

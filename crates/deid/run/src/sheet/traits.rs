@@ -9,7 +9,8 @@ use medveil_schema::{Column, Form};
 use medveil_words::Text;
 use serde::Serialize;
 
-use super::{Choice, Edit, Entry, Sheet, SheetError};
+use super::model::{Entry, Sheet, SheetError};
+use super::{Choice, Edit};
 
 /// A personal detail on which the risk depends most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

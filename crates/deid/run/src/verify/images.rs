@@ -21,7 +21,7 @@ use medveil_intake::formats::images::{MAX_IMAGE, list};
 use medveil_intake::image_layout::{below_patient, folder_name};
 use medveil_intake::terms::FileTerms;
 
-use super::release::FileCheck;
+use super::file_check::FileCheck;
 use crate::records::images::selected;
 
 /// The check of one folder.

@@ -15,9 +15,10 @@ use medveil_intake::place::Place;
 use medveil_intake::request::Request;
 use medveil_intake::source::Source;
 
+use super::file_check::CheckedRelease;
 use super::raw::{contradiction, false_count};
 use super::recount::miscounted;
-use super::release::{CheckedRelease, check_sources};
+use super::release::check_sources;
 
 /// The variable of the environment that asks for the check: with `1` in every build, or with
 /// the name of one profile.

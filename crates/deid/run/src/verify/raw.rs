@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use medveil_checker::{Contradiction, Fault, Proof, Scope};
 use medveil_decisions::{Decisions, FILE_NAME};
@@ -12,7 +12,7 @@ use medveil_deid_core::hierarchy::{BuildError, HierarchySpec};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
-use medveil_deid_core::study::Study;
+use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::{Coded, Message, message, phrase};
 use medveil_intake::error::DatasetError;
 use medveil_intake::format::Format;
@@ -23,11 +23,12 @@ use medveil_intake::temporary::PrivateFolder;
 use medveil_study::{registered, study_record};
 use medveil_table::Written;
 
-use super::files::{side_differences, side_of};
+use super::file_check::CheckedRelease;
 use super::recount::miscounted;
-use super::release::{CheckedRelease, check_sources};
-use super::{RawData, Verification};
+use super::release::check_sources;
 use crate::identity::notes::unmoved;
+use crate::integrity::files::{side_differences, side_of};
+use crate::integrity::verification::Verification;
 use crate::loss_search::take_probed;
 use crate::{pipeline, prepare};
 
@@ -323,4 +324,15 @@ pub(super) fn false_count(file: &str, rule: &str) -> Message {
         "{file}: the counts for `{rule}` do not match the files",
         "{file}：`{rule}` 的计数与文件不符"
     )
+}
+
+/// The additional input that only the key holder has.
+pub struct RawData<'a> {
+    /// The inputs, as they were given to the run.
+    pub inputs: &'a [PathBuf],
+    pub key: &'a MasterKey,
+    /// The seed, if the run was given one.
+    pub seed: Option<[u8; 32]>,
+    /// The folder of the plan's hierarchy files, if the plan names any.
+    pub folder: Option<&'a Path>,
 }

@@ -16,7 +16,7 @@ use medveil_intake::request::Request;
 use medveil_intake::source::Source;
 use medveil_intake::terms::FileTerms;
 
-use super::release::FileCheck;
+use super::file_check::FileCheck;
 use crate::records::reading::FormatReading;
 
 /// The plan, bound once for each format.

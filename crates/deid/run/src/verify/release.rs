@@ -2,10 +2,9 @@
 
 use std::path::Path;
 
-use medveil_checker::{Checker, Fault, Proof, Scope, Terms};
+use medveil_checker::{Checker, Proof, Scope, Terms};
 use medveil_decisions::Decisions;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::receipt::FileReceipt;
 use medveil_intake::error::DatasetError;
 use medveil_intake::format::Format;
 use medveil_intake::request::Request;
@@ -13,35 +12,9 @@ use medveil_intake::source::Source;
 use medveil_intake::temporary::PrivateFolder;
 use medveil_platform::paths;
 
+use super::file_check::{CheckedRelease, FileCheck};
 use super::{images, records, tables};
 use crate::{pipeline, prepare};
-
-/// A release, with what its run has left for checking it.
-#[derive(Clone, Copy)]
-pub(crate) struct CheckedRelease<'a> {
-    pub(crate) folder: &'a Path,
-    pub(crate) decisions: Option<&'a Decisions>,
-    pub(crate) scope: Scope,
-    pub(crate) knows_withdrawals: bool,
-    /// What its receipt says of the files, by their paths. Only a release without decisions needs
-    /// that.
-    pub(crate) files: &'a [FileReceipt],
-}
-
-/// One source with its release.
-pub(super) struct FileCheck<'a> {
-    pub(super) checker: &'a Checker<'a>,
-    pub(super) request: &'a Request<'a>,
-    pub(super) source: &'a Source,
-    /// The released file or folder.
-    pub(super) path: &'a Path,
-    /// Its entry in the receipt of a release without decisions.
-    pub(super) former: Option<&'a FileReceipt>,
-    pub(super) release: CheckedRelease<'a>,
-    /// The folder for temporary files.
-    pub(super) scratch: &'a Path,
-    pub(super) job: &'a Job<'a>,
-}
 
 /// Checks the files in `folder` against the inputs of `request`. Nothing is run again.
 ///
@@ -100,24 +73,4 @@ pub(crate) fn check_sources(
         }
     }
     Ok(checker.finish())
-}
-
-impl FileCheck<'_> {
-    pub(super) fn contradict(&self, fault: Fault) {
-        self.checker.contradict(&self.source.name, None, fault);
-    }
-
-    /// The released file, read in the format of its source. `None` if it is missing or unreadable,
-    /// which is reported.
-    pub(super) fn released(&self) -> Option<Source> {
-        let released = medveil_intake::released::released_like(self.path, self.source).ok();
-        if released.is_none() {
-            self.contradict(if self.path.exists() { Fault::Form } else { Fault::MissingRecord });
-        }
-        released
-    }
-
-    pub(super) fn failed(&self, error: std::io::Error) -> DatasetError {
-        DatasetError::File { file: self.source.path.display().to_string(), error }
-    }
 }

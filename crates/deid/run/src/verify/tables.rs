@@ -14,7 +14,7 @@ use medveil_intake::source::{Source, open};
 use medveil_intake::terms::FileTerms;
 use medveil_table::{SourceBlock, TableContext, TreatedTable};
 
-use super::release::FileCheck;
+use super::file_check::FileCheck;
 
 pub(super) fn check(file: &FileCheck<'_>) -> Result<(), DatasetError> {
     let FileCheck { request, source, .. } = *file;

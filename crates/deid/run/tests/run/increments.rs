@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid_core::assess::{Knowledge, Measurement};
+use medveil_deid_core::assess::Measurement;
 use medveil_deid_core::delivery::Exports;
 use medveil_deid_core::detect::Language;
-use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Knowledge, Plan, builtin};
 use medveil_report::Warning;
 use medveil_run::{Run, RunOptions, deidentify_and_approve};
 

@@ -8,11 +8,11 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid_core::assess::{Knowledge, Measurement};
+use medveil_deid_core::assess::Measurement;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::job::Job;
-use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Knowledge, Plan, builtin};
 use medveil_report::{Treatment, Verdict};
 use medveil_run::{Released, Run, StudyHistory, deidentify, deidentify_and_approve};
 use serde_json::{Value, json};

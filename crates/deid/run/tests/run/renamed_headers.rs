@@ -4,10 +4,10 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid_core::assess::{Knowledge, Measurement};
+use medveil_deid_core::assess::Measurement;
 use medveil_deid_core::detect::Options;
 use medveil_deid_core::extract::Extract;
-use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Knowledge, Plan, builtin};
 use medveil_run::scan_extract;
 use medveil_schema::{Column, KnownAs, Schema};
 use proptest::prelude::*;

@@ -5,10 +5,10 @@ use std::fmt::Write as _;
 use std::fs;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid_core::assess::{Analysis, Knowledge, Level};
+use medveil_deid_core::assess::{Analysis, Level};
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::extract::Extract;
-use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Knowledge, Plan, builtin};
 use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::study::{Handover, Study};
 use medveil_report::{Conclusion, NextStep, Verdict};

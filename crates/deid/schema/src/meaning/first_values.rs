@@ -5,14 +5,16 @@ use std::collections::BTreeMap;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_identifiers::kind::{Class, Kind};
 
-use super::layout_id;
+use super::rows::layout_id;
 use crate::block_patients::BlockPatients;
 use crate::cells::Cells;
-use crate::model::{Column, Table, ValueType};
+use crate::dates;
+use crate::model::{Column, Table, placeholders};
 use crate::roles::Role;
 use crate::sample::{SEED, Sample, hash, mix};
+use crate::text::{self, units_per_year};
+use crate::value_type::ValueType;
 use crate::variables::Notation;
-use crate::{dates, screen, text};
 
 /// The position of a column, and the layout of its table.
 pub(super) type VariableId = (usize, u64);
@@ -181,7 +183,7 @@ impl Variable {
         match self {
             Variable::Sex => Some(f64::from(hash(cell) as u32)),
             Variable::Age => {
-                let per_year = column.unit.as_deref().and_then(screen::units_per_year);
+                let per_year = column.unit.as_deref().and_then(units_per_year);
                 Some(text::number(cell.trim_end_matches('岁'))? / per_year.unwrap_or(1.0))
             }
             Variable::Birth if matches!(column.value_type, ValueType::Year | ValueType::Month) => {
@@ -225,7 +227,7 @@ pub(super) fn item_columns(table: &Table) -> BTreeMap<usize, usize> {
 
 fn read_day(column: &Column, cell: &str) -> Option<i32> {
     let day = dates::day_of(column.value_type, cell)?;
-    let is_none = dates::is_placeholder(day) || dates::placeholders(column).contains(&day);
+    let is_none = dates::is_placeholder(day) || placeholders(column).contains(&day);
     (!is_none).then(|| day.day_number())
 }
 

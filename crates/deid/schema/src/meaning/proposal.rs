@@ -2,10 +2,11 @@
 
 use medveil_identifiers::kind::{Class, Kind};
 
-use super::Stability;
 use crate::header::compact;
-use crate::model::{Column, Schema, ValueType};
+use crate::model::{Column, Schema};
+use crate::relations::Stability;
 use crate::roles::Role;
+use crate::value_type::ValueType;
 
 impl Schema {
     /// Proposes the changing states and the group keys among entries that nobody has answered.

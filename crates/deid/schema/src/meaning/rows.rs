@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_identifiers::kind::Kind;
 
-use super::{RowUnit, layout_id};
 use crate::block_keys::BlockKeys;
 use crate::cells::Cells;
 use crate::model::{Schema, Table};
-use crate::sample::Sample;
+use crate::relations::RowUnit;
+use crate::sample::{SEED, Sample, hash, mix};
 
 /// How often the patients or visits of each table occur. The order of rows changes nothing.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
@@ -113,6 +113,11 @@ fn increase(count: &mut u8, more: u8) {
 
 /// Of more patients or visits, a sample is followed through all rows.
 const CAPACITY: usize = 100_000;
+
+/// The same for the files that are parts of one table, such as those of several years.
+pub(crate) fn layout_id(table: &Table) -> u64 {
+    table.columns.iter().fold(SEED, |id, column| mix(id, hash(&column.name)))
+}
 
 #[cfg(test)]
 mod tests {

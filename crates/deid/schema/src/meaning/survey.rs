@@ -9,7 +9,8 @@ use medveil_identifiers::cell::identity;
 use medveil_identifiers::kind::Kind;
 
 use super::first_values::{FirstValues, PatientValues, Variable, item_columns};
-use super::{RowCounts, derivation, layout_id};
+use super::rows::layout_id;
+use super::{RowCounts, derivation};
 use crate::block_keys::BlockKeys;
 use crate::block_patients::BlockPatients;
 use crate::cells::Cells;

@@ -14,7 +14,8 @@ use medveil_identifiers::cell::same_header;
 use medveil_identifiers::kind::{Class, Kind};
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Column, Table, ValueType};
+use crate::model::{Column, Table};
+use crate::value_type::ValueType;
 
 /// Who could know a column's values without the release.
 #[derive(

@@ -8,8 +8,9 @@ use medveil_identifiers::kind::{Class, Kind};
 
 use super::{ColumnRoles, KnownAs, Role};
 use crate::header::has_word;
-use crate::model::{Column, Schema, Table, ValueType};
+use crate::model::{Column, Schema, Table};
 use crate::stay::StayEnds;
+use crate::value_type::ValueType;
 
 impl Schema {
     /// Proposes `known_as` and the roles of each column whose entry leaves them open.

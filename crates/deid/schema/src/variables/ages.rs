@@ -9,8 +9,7 @@ use medveil_identifiers::kind::Kind;
 use super::Notation;
 use super::shape::Row;
 use crate::model::Table;
-use crate::screen::units_per_year;
-use crate::text;
+use crate::text::{self, units_per_year};
 
 /// How a stage needs the ages that have a unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

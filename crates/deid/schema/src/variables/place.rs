@@ -10,9 +10,10 @@ use medveil_identifiers::number::Mark;
 use serde::{Deserialize, Serialize};
 
 use super::call::{Argument, Call};
-use crate::model::{Column, Table, ValueType};
+use crate::model::{Column, Table};
 use crate::roles::KnownAs;
-use crate::screen::units_per_year;
+use crate::text::units_per_year;
+use crate::value_type::ValueType;
 
 /// The place of a variable that is no column of its file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

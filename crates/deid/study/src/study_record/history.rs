@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::delivery::{DeliveryCounts, Exports, Sealed};
+use medveil_deid_core::plan::Knowledge;
 use medveil_deid_core::study::Study;
 use serde::{Deserialize, Serialize};
 

@@ -3,12 +3,12 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use medveil_deid_core::assess::{Earlier, Joined, required_class};
+use medveil_deid_core::assess::{Earlier, Joined};
 use medveil_deid_core::cell::same_header;
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::Plan;
+use medveil_deid_core::plan::{Plan, required_class};
 use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_errors::message;
 use medveil_intake::cluster;

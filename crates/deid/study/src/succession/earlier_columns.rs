@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid_core::assess::{Grade, Knowledge, Measurement};
+use medveil_deid_core::assess::{Grade, Measurement};
+use medveil_deid_core::plan::Knowledge;
 
 /// Adds the searches that use columns which only earlier deliveries have. Whoever knows more can
 /// make each of these searches too.

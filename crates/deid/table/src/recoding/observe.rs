@@ -4,12 +4,11 @@ use std::ops::Range;
 
 use foldhash::HashMap;
 use medveil_deid_core::action::Change;
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_deid_core::plan::{Knows, Privacy};
+use medveil_deid_core::plan::{Knowledge, Knows, Privacy};
 use medveil_recoding::observe::{ColumnHeader, NO_DAY, Observations, ObservedColumn, Role};
 use medveil_schema::{ColumnRoles, Role as SourceRole, ValueType};
 use medveil_treatment::labels::{MEAN_EXCESS, family_of_kind, may_omit_rows};

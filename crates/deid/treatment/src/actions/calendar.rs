@@ -5,7 +5,8 @@ use medveil_deid_core::action::{
     Transform,
 };
 use medveil_deid_core::code::calendar::Date;
-use medveil_schema::dates::{day, day_of, placeholders};
+use medveil_schema::dates::{day, day_of};
+use medveil_schema::model::placeholders;
 use medveil_schema::{Column, ValueType};
 
 use super::date_forms::{compact_month, is_encoded};

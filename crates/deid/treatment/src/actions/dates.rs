@@ -7,7 +7,7 @@ use medveil_deid_core::action::{
     Takes, Transform,
 };
 use medveil_deid_core::kind::Kind;
-use medveil_schema::dates::placeholders;
+use medveil_schema::model::placeholders;
 use medveil_schema::{Column, DatePrecision, ValueType};
 use serde_json::json;
 

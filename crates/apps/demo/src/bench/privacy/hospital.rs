@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site};
-use medveil_deid_core::assess::{Grade, Knowledge, required_class};
+use medveil_deid_core::assess::Grade;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
-use medveil_deid_core::plan::builtin;
+use medveil_deid_core::plan::{Knowledge, builtin, required_class};
 use medveil_deid_core::study::{MasterKey, Study};
-use medveil_run::{self as dataset, DatasetError, Request, RunOutcome};
+use medveil_run as dataset;
+use medveil_run::{DatasetError, Request, RunOutcome};
 use medveil_schema::Schema;
 use medveil_steward::command::plan_file::{load_plan, plan_folder};
 use medveil_steward::failure::Failure;

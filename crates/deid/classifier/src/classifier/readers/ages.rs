@@ -3,8 +3,7 @@
 use medveil_identifiers::kind::Kind;
 use medveil_schema::evidence::Clue;
 use medveil_schema::header::Header;
-use medveil_schema::model::ValueType;
-use medveil_schema::text;
+use medveil_schema::{ValueType, text};
 
 use super::{Candidate, NAMED, Reading};
 use crate::classifier::words::{lists, words};

@@ -2,8 +2,7 @@
 //! 45 CFR 164.514(b)(2)(i)(C) removes them all.
 
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
-use medveil_schema::{dates, text};
+use medveil_schema::{ValueType, dates, text};
 
 use super::{Candidate, NAMED, Reading};
 use crate::classifier::words::words;

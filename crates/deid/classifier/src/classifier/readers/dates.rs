@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
-use medveil_schema::{dates, text};
+use medveil_schema::{ValueType, dates, text};
 
 use super::{Candidate, NAMED, Reading};
 use crate::classifier::words::words;

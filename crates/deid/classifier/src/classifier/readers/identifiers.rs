@@ -4,8 +4,7 @@ use medveil_detect::{header_kind, hidden_identifier};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::pattern;
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::ValueType;
-use medveil_schema::text;
+use medveil_schema::{ValueType, text};
 
 use super::{Candidate, NAMED, Reading};
 use crate::classifier::words::{lists, words};

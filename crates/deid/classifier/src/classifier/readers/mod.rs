@@ -11,8 +11,8 @@ mod suspicions;
 use medveil_identifiers::kind::Kind;
 use medveil_schema::evidence::Clue;
 use medveil_schema::header::Header;
-use medveil_schema::model::{Column, ValueType};
-use medveil_schema::text;
+use medveil_schema::model::Column;
+use medveil_schema::{ValueType, text};
 
 use crate::draft::Verdict;
 use crate::profile::ColumnProfile;

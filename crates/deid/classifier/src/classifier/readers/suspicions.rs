@@ -4,8 +4,8 @@
 use medveil_detect::{header_kind, hidden_identifier};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_schema::evidence::Clue;
-use medveil_schema::model::{Column, ValueType};
-use medveil_schema::text;
+use medveil_schema::model::Column;
+use medveil_schema::{ValueType, text};
 
 use super::{Candidate, Reading};
 use crate::classifier::words::{lists, words};

@@ -22,19 +22,22 @@ use medveil_schema::{Hit, Identifiers, PatientRecord, PatientRecords};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::plain_text::PlainText;
 use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal,
-    Secret, Shape, ShiftDate, Site, Takes, Transform,
+    Action, Cell, Method, Output, Reads, Secret, ShiftDate, Site, SpanRules, Takes, Transform,
 };
 use crate::code::calendar::{Date, Precision};
+use crate::effect::{Change, Effect};
 use crate::explanations::{Explained, Explanations, TextPlace};
 use crate::extract::{Extract, Notice};
 use crate::identity::PatientIndex;
 use crate::kind::{Kind, Text};
 use crate::known_list::KnownList;
+use crate::parameter::{Parameter, ParameterError, Shape};
 use crate::plan::TextRules;
-use crate::spans::{CleanedText, Pass, PlainText, Span, SpanRules};
-use crate::study::Prf;
+use crate::prf::Prf;
+use crate::refusal::Refusal;
+use crate::spans::{CleanedText, Pass, Span};
 use crate::text_issues::TextIssue;
 
 /// Replaces what identifies people in a text.
@@ -161,7 +164,7 @@ pub(super) const METHOD: Method = Method {
     takes: Takes::Any,
     first: super::by_default,
     parse: |value| {
-        let action: CleanText = super::parameters(value)?;
+        let action: CleanText = crate::parameter::parameters(value)?;
         if action.caution > 100 {
             return Err(invalid_parameter!(
                 "`caution` must be from 0 to 100",
@@ -192,7 +195,7 @@ impl Action for CleanText {
     }
 
     fn parameters(&self) -> Value {
-        super::beyond_default(self)
+        crate::parameter::beyond_default(self)
     }
 
     fn with_text_rules(&self, rules: TextRules) -> Option<Box<dyn Action>> {
@@ -217,7 +220,8 @@ impl Action for CleanText {
         kept.extend((keeps_ages && !hidden.contains(Kind::Age)).then_some(Kind::Age));
         let shifted = self.shifted_dates.as_ref();
         let own = shifted.map_or_else(|| json!({}), |dates| dates.parameters.clone());
-        let shift: ShiftDate = self.rules.shift.map_or_else(|| super::parameters(own), Ok)?;
+        let shift: ShiftDate =
+            self.rules.shift.map_or_else(|| crate::parameter::parameters(own), Ok)?;
         let surrogates = self.stand_ins == StandInStyle::Surrogates;
 
         // Beside any shifted date, a true weekday would tell the shift modulo seven.
@@ -624,7 +628,8 @@ mod tests {
     use super::super::tests::{run, run_in};
     use super::*;
     use crate::action::method;
-    use crate::study::{MasterKey, Study, Suite};
+    use crate::prf::Suite;
+    use crate::study::{MasterKey, Study};
 
     const NOTE: &str = "患者张建国于2024-03-05复诊，电话13812345678，诊断霍奇金淋巴瘤。";
 

@@ -11,9 +11,9 @@ use medveil_notes::{
 use sha2::{Digest, Sha256};
 
 use super::{InStudy, ShiftedDates, TextCleaner, write_kind, write_tag};
-use crate::action::{Cell, Secret};
+use crate::action::{Cell, Secret, SpanRules};
 use crate::kind::{Class, Kind};
-use crate::spans::{Pass, Span, SpanRules};
+use crate::spans::{Pass, Span};
 
 impl SpanRules for TextCleaner {
     fn fingerprint(&self, pass: Pass, cell: &Cell<'_>, text: &str) -> u64 {

@@ -3,9 +3,11 @@
 //! Only Chinese divisions have a known hierarchy. Any other name of a place is a plain category.
 //! That is safe only where it counts towards k, so no rule gives these classes on its own.
 
-use crate::action::{Cell, Effect, Reads, Refusal, Transform};
+use crate::action::{Cell, Reads, Transform};
 use crate::code::address::{self, Kind as Part, Level};
 use crate::code::zip3;
+use crate::effect::Effect;
+use crate::refusal::Refusal;
 
 /// How much of a place or an occupation goes into local recoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,7 +7,9 @@ use aes_siv::siv::Aes256Siv;
 use zeroize::Zeroizing;
 
 use super::spelling::{is_uuid, push_uuid, read_base32, write_base32};
-use crate::action::{Cell, Effect, Reads, Refusal, Transform};
+use crate::action::{Cell, Reads, Transform};
+use crate::effect::Effect;
+use crate::refusal::Refusal;
 use crate::study::Study;
 
 /// The prefix of a reversible pseudonym, by which `reidentify` finds it.

@@ -16,8 +16,7 @@ use super::label;
 use super::names::PartPath;
 use crate::format::Format;
 use crate::formats::MAX_RECORD;
-use crate::inputs::Scope;
-use crate::inputs::entry::InputFile;
+use crate::inputs::entry::{InputFile, Scope};
 use crate::source::{Source, Sources};
 use crate::source_error::invalid;
 

@@ -8,7 +8,8 @@ use medveil_words::Words;
 
 use super::remarks;
 use crate::sheet::export::{RowSubject, SheetField};
-use crate::sheet::{Aspect, Choice, Patient, SheetError, TableLine};
+use crate::sheet::model::{SheetError, TableLine};
+use crate::sheet::{Aspect, Choice, Patient};
 
 /// Two cells give the same answer if this is equal.
 pub(super) fn canonical(subject: RowSubject<'_>, field: SheetField, cell: &str) -> String {

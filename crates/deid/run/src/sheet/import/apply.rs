@@ -6,7 +6,8 @@ use super::merge::MEANING;
 use super::rows::ImportedRow;
 use super::{answers, remarks};
 use crate::sheet::export::{RowSubject, SheetField};
-use crate::sheet::{Aspect, Choice, Detail, Edit, Entry, SheetError, TraitLine};
+use crate::sheet::model::{Entry, SheetError};
+use crate::sheet::{Aspect, Choice, Detail, Edit, TraitLine};
 
 impl Edit<'_> {
     /// Patients and joins, on which the other answers build.

@@ -10,8 +10,9 @@ use super::answers::canonical;
 use super::remarks;
 use super::rows::ImportedRow;
 use super::stamp::RowStamp;
+use crate::sheet::Aspect;
 use crate::sheet::export::{RowSubject, SheetField};
-use crate::sheet::{Aspect, SheetError};
+use crate::sheet::model::SheetError;
 
 pub(super) const MEANING: SheetField = SheetField::Choice(Aspect::Meaning);
 const LEAVES: SheetField = SheetField::Choice(Aspect::Leaves);

@@ -30,7 +30,8 @@ use self::merge::{PresentRow, RowOutcome, RowVersions};
 use self::rows::{ImportedRow, read_rows};
 use self::stamp::RowStamp;
 use super::export::{FIELDS, RowSubject, SheetField};
-use super::{Bulk, Edit, Sheet, SheetError, Status, Values};
+use super::model::{Sheet, SheetError, Status};
+use super::{Bulk, Edit, Values};
 
 pub(super) use self::stamp::stamp;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use medveil_words::{Text, Words, words};
 
-use crate::sheet::SheetError;
 use crate::sheet::export::SheetField;
+use crate::sheet::model::SheetError;
 
 /// Whether a cell says that its writer has no answer.
 pub(super) fn is_unknown(cell: &str) -> bool {

@@ -12,8 +12,9 @@ use medveil_schema::header_key;
 use medveil_scratch::Spooled;
 
 use super::{remarks, strikes};
+use crate::sheet::Aspect;
 use crate::sheet::export::{FIELDS, FORMULA, SheetField};
-use crate::sheet::{Aspect, SheetError};
+use crate::sheet::model::SheetError;
 
 /// The cells of a row. A column that the file lacks has none.
 pub(super) struct ImportedRow {

@@ -10,8 +10,8 @@ use sha2::{Digest, Sha256};
 
 use super::answers::canonical;
 use super::rows::ImportedRow;
-use crate::sheet::SheetError;
 use crate::sheet::export::{ExportedRow, FIELDS, RowSubject, SheetField};
+use crate::sheet::model::SheetError;
 
 /// The mark of each cell of a row.
 pub(super) struct RowStamp<'a> {

@@ -5,7 +5,7 @@ use std::io::{Cursor, Read};
 use medveil_errors::message;
 use zip::ZipArchive;
 
-use crate::sheet::SheetError;
+use crate::sheet::model::SheetError;
 
 type WorkbookParts<'a> = ZipArchive<Cursor<&'a [u8]>>;
 

@@ -1,7 +1,8 @@
 //! One rule for dates, the births of the oldest, and what the researcher is told of both.
 
-use medveil_deid_core::assess::{Analysis, Knowledge};
+use medveil_deid_core::assess::Analysis;
 use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::plan::Knowledge;
 use medveil_report::Conclusion;
 use medveil_schema::Schema;
 

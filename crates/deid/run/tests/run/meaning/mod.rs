@@ -11,9 +11,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::detect::Language;
+use medveil_deid_core::plan::Knowledge;
 use medveil_run::{Run, RunOutcome, deidentify_and_approve};
 use medveil_schema::Schema;
 

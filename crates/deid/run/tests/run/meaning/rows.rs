@@ -1,6 +1,6 @@
 //! What one row is.
 
-use medveil_deid_core::assess::Knowledge;
+use medveil_deid_core::plan::Knowledge;
 use medveil_run::RunOutcome;
 use medveil_schema::meaning::RowUnit;
 

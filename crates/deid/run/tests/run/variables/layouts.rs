@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::plan::Knowledge;
 use medveil_run::sheet::Patient;
 
 use super::{BLOCK_SIZE, COHORT, Export, HARBOR, patient};

@@ -1,7 +1,7 @@
 //! Values that tell more than their column says: coordinates, buildings and words for relatives.
 
-use medveil_deid_core::assess::Knowledge;
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Knowledge;
 
 use super::{COHORT, Export, HARBOR, distinct, patient};
 

@@ -5,17 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_anonymity::partition::Domain;
 use medveil_deid_core::needs::Precision;
 
-use super::is_hidden;
 use super::traits::shown_label;
-use crate::attributes::Attribute;
-use crate::solve::{RecodingProblem, RecodingSolution};
-
-/// An entry of the study's list.
-#[derive(Clone, PartialEq)]
-pub(crate) struct Need {
-    pub(crate) name: String,
-    pub(crate) precision: Precision,
-}
+use crate::attributes::{Attribute, Need};
+use crate::labels::is_hidden;
+use crate::problem::RecodingProblem;
+use crate::solution::RecodingSolution;
 
 /// A need that is not met.
 pub(crate) struct Shortfall {

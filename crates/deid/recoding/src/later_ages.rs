@@ -6,16 +6,14 @@
 use foldhash::HashMap;
 use medveil_deid_core::kind::Kind;
 
-use super::banding::Banding;
-use super::cover::Mark;
-use crate::attributes::{Attribute, ColumnRef};
-use crate::group::SolvedTables;
+use crate::attributes::Attribute;
+use crate::bands::banding::Banding;
+use crate::bands::cover::Mark;
+use crate::entries::ColumnRef;
 use crate::labels::ColumnLabels;
 use crate::observe::NO_DAY;
-use crate::solve::RecodingProblem;
-
-/// The age in completed years that a patient's label stands for, and its released day.
-type Origin = [i32; 2];
+use crate::problem::{Origin, RecodingProblem, frozen_origin};
+use crate::solved_tables::SolvedTables;
 
 struct Ages<'a> {
     problem: &'a RecodingProblem<'a>,
@@ -44,16 +42,6 @@ pub(crate) fn follow(problem: &RecodingProblem<'_>, solved: &mut SolvedTables) {
             labelling.labels.to_mut().age_origins.append(&mut known.collect());
         }
     }
-}
-
-/// The origin that an earlier delivery has fixed.
-pub(crate) fn frozen_origin(
-    problem: &RecodingProblem<'_>,
-    attribute: &Attribute,
-    patient: usize,
-) -> Option<Origin> {
-    let (earlier, key) = (problem.settings.frozen()?, problem.cohort.keys[patient]);
-    attribute.positions.iter().find_map(|at| earlier.age_origins.get(&(key, *at)).copied())
 }
 
 impl Ages<'_> {

@@ -2,7 +2,7 @@
 
 use medveil_identifiers::decimal::Decimal;
 
-use super::super::Refusal;
+use crate::refusal::Refusal;
 
 /// The age of a person. 999 and -1 are refused, because they mean an unknown age.
 pub(crate) fn of_person(text: &str) -> Result<Decimal, Refusal> {

@@ -21,21 +21,19 @@
 //!
 //! So the key file is as sensitive as the raw data.
 
-use std::cell::{OnceCell, RefCell};
+pub(crate) mod link_digests;
+mod sealing;
+
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use chacha20::ChaCha20Rng;
 use hkdf::Hkdf;
 use medveil_errors::Coded;
-use rand_core::SeedableRng;
-use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
-use crate::assess::Recipient;
 use crate::code::calendar::Date;
 use crate::codes::CodeTable;
 use crate::delivery::{DeliveryTerms, Sealed};
@@ -43,17 +41,19 @@ use crate::explanations::Explanations;
 use crate::extract::Extract;
 use crate::identity::{Crosswalk, Linker, PatientIndex, Precedent, Roster};
 use crate::image_review::ImageReview;
-use crate::kind::Kind;
 use crate::known_list::KnownList;
 use crate::linked_codes::{LinkedPatients, UsedCodes};
-use crate::needs::UnmetNeeds;
-use crate::plan::Plan;
-pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
-use crate::record_set::RecordSet;
+use crate::precision::unmet_needs::UnmetNeeds;
+use crate::recipient::Recipient;
 use crate::refusers::Refusers;
-use crate::spans::CleanedText;
 use crate::utility::Task;
 use crate::workload::WorkloadTrial;
+
+pub(crate) mod noise;
+
+pub use crate::parameter::FIRST_DAY;
+pub use crate::prf::{Keyed, Prf, RecentPrf, Suite, tags};
+pub use noise::{LazyRecords, NoiseKey, Record, prepare, site};
 
 /// The secret of the organisation: 256 uniformly random bits.
 #[derive(Clone)]
@@ -176,17 +176,6 @@ impl fmt::Debug for MasterKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("MasterKey(..)")
     }
-}
-
-/// The family of cryptographic functions (R26).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Suite {
-    /// HMAC-SHA256.
-    #[default]
-    International,
-    /// HMAC-SM3 (GB/T 32905-2016, GB/T 15852.2-2012).
-    National,
 }
 
 /// The secrets of one study. No other study has the same pseudonyms, date offsets or noise.
@@ -482,7 +471,7 @@ impl Study {
     pub fn noise(&self, file: &str) -> NoiseKey {
         let mut key = Zeroizing::new([0; 32]);
         expand(&self.root, &[b"noise", self.seed.as_slice(), file.as_bytes()], key.as_mut_slice());
-        NoiseKey { prf: Prf::new(self.suite, &key), file: file.into(), first: 0, positions: None }
+        NoiseKey::new(Prf::new(self.suite, &key), file)
     }
 }
 
@@ -531,12 +520,6 @@ impl Study {
 
     pub fn precedent(&self) -> Precedent {
         self.precedent
-    }
-
-    /// Whether a run links a patient's numbers across issuers and formats. The consortium's
-    /// pseudonyms are computed from the plain numbers.
-    pub fn links_numbers(&self, plan: &Plan) -> bool {
-        !self.precedent.unlinked && !plan.links()
     }
 
     #[must_use]
@@ -644,12 +627,6 @@ pub fn day_of_run(seconds: u64) -> Date {
     days.map_or(FIRST_DAY, |day| day.end_of_year().max(FIRST_DAY))
 }
 
-/// The day for runs that name none, and whose receipts name none.
-pub const FIRST_DAY: Date = match Date::new(2026, 12, 31) {
-    Some(day) => day,
-    None => panic!("a day of the calendar"),
-};
-
 fn expand(secret: &[u8; 32], parts: &[&[u8]], out: &mut [u8]) {
     let mut info = b"medveil/v1".to_vec();
     for part in parts {
@@ -659,229 +636,6 @@ fn expand(secret: &[u8; 32], parts: &[&[u8]], out: &mut [u8]) {
     Hkdf::<Sha256>::new(None, secret)
         .expand(&info, out)
         .expect("HKDF-SHA256 gives up to 255 * 32 bytes and every key here has 32");
-}
-
-/// The key of the random choices for the records of one file.
-#[derive(Clone, Debug)]
-pub struct NoiseKey {
-    prf: Prf,
-    file: Arc<str>,
-    /// The index of the first record of the file.
-    first: u64,
-    positions: Option<Positions>,
-}
-
-/// The places of a part's records in their file.
-#[derive(Clone, Debug)]
-enum Positions {
-    Listed(Arc<[u64]>),
-    Selected(Arc<RecordSet>),
-}
-
-impl NoiseKey {
-    pub fn file(&self) -> &str {
-        &self.file
-    }
-
-    /// Returns the key for a file that is a part of a larger file. `positions` has the place of
-    /// each record in the larger file, and `first` is the index of the first record in this one.
-    ///
-    /// Each record gets the random choices of its place in the larger file. So it keeps its noise
-    /// when it is released again in another part.
-    pub fn at(self, first: u64, positions: Arc<[u64]>) -> Self {
-        NoiseKey { first, positions: Some(Positions::Listed(positions)), ..self }
-    }
-
-    /// Like [`at`](Self::at), for a part that is too large for a list.
-    pub fn of_selected(self, first: u64, records: Arc<RecordSet>) -> Self {
-        NoiseKey { first, positions: Some(Positions::Selected(records)), ..self }
-    }
-
-    /// The place of a record in the larger file. If this file is no part of another, its place in
-    /// this file.
-    #[inline]
-    pub fn place(&self, index: u64) -> u64 {
-        let place = |positions: &Positions| {
-            let place = index.checked_sub(self.first)?;
-            match positions {
-                Positions::Listed(all) => all.get(usize::try_from(place).ok()?).copied(),
-                Positions::Selected(all) => all.get(place),
-            }
-        };
-        self.positions.as_ref().and_then(place).unwrap_or(index)
-    }
-
-    /// The key of the order in which the records of a file of `size` bytes are released. All parts
-    /// of a larger file share one key.
-    pub(crate) fn order(&self, size: u64) -> [u8; 16] {
-        let size = if self.positions.is_some() { 0 } else { size };
-        let tag = self.prf.tag(&[b"order", &size.to_be_bytes()]);
-        tag[..16].try_into().expect("a tag has 32 bytes")
-    }
-
-    /// The random choices for one record. They depend on its position and on its leaf, which covers
-    /// every byte of it.
-    ///
-    /// - A record that is released again unchanged gets the same noise. So nobody can remove the
-    ///   noise by averaging releases.
-    /// - A changed record gets new noise. So the difference between two releases doesn't show the
-    ///   change.
-    #[inline]
-    pub fn record(&self, index: u64, leaf: [u8; 32]) -> Record<'_> {
-        Record {
-            noise: self,
-            index: self.place(index),
-            leaf,
-            key: OnceCell::new(),
-            told: OnceCell::new(),
-            known: OnceCell::new(),
-            cleaned: RefCell::default(),
-        }
-    }
-
-    /// The random choices for consecutive records.
-    pub fn records(&self, first: u64, leaves: &[[u8; 32]]) -> Vec<Record<'_>> {
-        leaves.iter().zip(first..).map(|(leaf, index)| self.record(index, *leaf)).collect()
-    }
-
-    /// Like [`records`](Self::records), but a record is made only when it is used.
-    pub fn lazy_records<'a>(&'a self, first: u64, leaves: &'a [[u8; 32]]) -> LazyRecords<'a> {
-        let batches = leaves.chunks(LazyRecords::BATCH).map(|_| OnceCell::new()).collect();
-        LazyRecords { noise: self, first, leaves, batches }
-    }
-}
-
-/// The random choices for consecutive records, by row. Most plans need those of few records.
-pub struct LazyRecords<'a> {
-    noise: &'a NoiseKey,
-    first: u64,
-    leaves: &'a [[u8; 32]],
-    batches: Vec<OnceCell<Vec<Record<'a>>>>,
-}
-
-impl<'a> LazyRecords<'a> {
-    /// The number of records that are made together.
-    const BATCH: usize = 64;
-
-    /// The record of a row, if there is one.
-    pub fn get(&self, row: usize) -> Option<&Record<'a>> {
-        (row < self.leaves.len()).then(|| &self[row])
-    }
-
-    /// All records, in order.
-    pub fn iter(&self) -> impl ExactSizeIterator<Item = &Record<'a>> {
-        (0..self.leaves.len()).map(|row| &self[row])
-    }
-}
-
-impl<'a> std::ops::Index<usize> for LazyRecords<'a> {
-    type Output = Record<'a>;
-
-    #[inline]
-    fn index(&self, row: usize) -> &Record<'a> {
-        let batch = self.batches[row / Self::BATCH].get_or_init(|| {
-            let start = row - row % Self::BATCH;
-            let end = self.leaves.len().min(start + Self::BATCH);
-            self.noise.records(self.first + start as u64, &self.leaves[start..end])
-        });
-        &batch[row % Self::BATCH]
-    }
-}
-
-/// Makes the keys of the [random streams](Record::rng) of several records at once, if this machine
-/// can do that faster than one by one.
-pub fn prepare<'a>(records: impl Iterator<Item = &'a Record<'a>>) {
-    let mut records = records.peekable();
-    let Some(prf) =
-        records.peek().map(|first| &first.noise.prf).filter(|prf| prf.lanes().is_some())
-    else {
-        return;
-    };
-    let records: Vec<_> = records.filter(|record| record.key.get().is_none()).collect();
-    let keys = prf.tags_of(&[], records.iter().map(|record| record.seed()));
-    for (record, key) in records.iter().zip(keys) {
-        record.key.get_or_init(|| key);
-    }
-}
-
-/// The random choices for one record, and the people whom it names if an action asks for them.
-pub struct Record<'a> {
-    noise: &'a NoiseKey,
-    index: u64,
-    leaf: [u8; 32],
-    key: OnceCell<[u8; 32]>,
-    told: OnceCell<Vec<(Kind, String)>>,
-    /// `told`, ready for searching.
-    pub(crate) known: OnceCell<Arc<medveil_notes::Known>>,
-    cleaned: RefCell<Vec<CleanedText>>,
-}
-
-impl Record<'_> {
-    /// The record's leaf in the Merkle tree of the input.
-    pub fn leaf(&self) -> &[u8; 32] {
-        &self.leaf
-    }
-
-    /// Tells the names, numbers and addresses of the people in the record. The first call counts.
-    #[inline]
-    pub fn tell(&self, said: impl FnOnce() -> Vec<(Kind, String)>) {
-        self.told.get_or_init(said);
-    }
-
-    /// The identifiers of people that the record was [told](Record::tell).
-    pub fn told(&self) -> &[(Kind, String)] {
-        self.told.get().map_or(&[], Vec::as_slice)
-    }
-
-    /// Notes the spans that were replaced in one of the record's texts.
-    pub fn note_cleaned(&self, text: CleanedText) {
-        self.cleaned.borrow_mut().push(text);
-    }
-
-    /// Takes the spans that were [noted](Record::note_cleaned) so far.
-    pub fn take_cleaned(&self) -> Vec<CleanedText> {
-        self.cleaned.take()
-    }
-
-    /// The file of the record, and its index there.
-    #[inline]
-    pub fn origin(&self) -> (Arc<str>, u64) {
-        (Arc::clone(&self.noise.file), self.index)
-    }
-
-    /// The message from which the key of the record's random streams is derived.
-    #[inline]
-    fn seed(&self) -> [u8; 40] {
-        let mut seed = [0; 40];
-        seed[..8].copy_from_slice(&self.index.to_be_bytes());
-        seed[8..].copy_from_slice(&self.leaf);
-        seed
-    }
-
-    /// The random stream for one place in the record (see [`site`]): ChaCha20 with the block
-    /// function of RFC 8439.
-    pub fn rng(&self, site: u64) -> ChaCha20Rng {
-        let key = self.key.get_or_init(|| self.noise.prf.tag(&[&self.seed()]));
-        let mut rng = ChaCha20Rng::from_seed(*key);
-        rng.set_stream(site);
-        rng
-    }
-}
-
-impl fmt::Debug for Record<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Record").field("index", &self.index).finish_non_exhaustive()
-    }
-}
-
-/// The stream number of a column or path. `occurrence` distinguishes repeated elements of one
-/// record.
-pub fn site(label: &str, occurrence: u32) -> u64 {
-    let digest = Sha256::new_with_prefix(b"medveil/site/v1")
-        .chain_update(occurrence.to_be_bytes())
-        .chain_update(label.as_bytes())
-        .finalize();
-    u64::from_be_bytes(digest[..8].try_into().expect("a SHA-256 digest has 32 bytes"))
 }
 
 #[cfg(test)]

@@ -4,10 +4,9 @@ use std::str::FromStr;
 
 use medveil_errors::Coded;
 use medveil_math::PortableMath;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::kind::Text;
-use crate::plan::ReleaseModel;
 
 /// What the steward states about the recipient. A fact that is left out gets a cautious default.
 ///
@@ -123,6 +122,18 @@ const DELIBERATE: [[f64; 3]; 3] = [[0.4, 0.5, 0.6], [0.2, 0.3, 0.4], [0.05, 0.1,
 const ACQUAINTANCES: i32 = 190;
 /// By controls. These are assumptions: the guidelines ask for the rate in the recipient's industry.
 const BREACH: [f64; 3] = [0.55, 0.27, 0.14];
+
+/// The recipients of the release (GB/T 37964-2019, 5.2; GB/T 42460-2023, 5).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ReleaseModel {
+    /// Anybody.
+    Public,
+    /// Named recipients under contract.
+    Controlled,
+    /// Recipients who must keep it in a protected environment. Medveil does not enforce that.
+    Enclave,
+}
 
 #[cfg(test)]
 mod tests {

@@ -7,8 +7,10 @@
 use medveil_identifiers::decimal::Decimal;
 use serde_json::Number;
 
-use super::super::{Effect, ParameterError, Refusal, decimal_setting};
-use super::age;
+use super::written_age;
+use crate::effect::Effect;
+use crate::parameter::{ParameterError, decimal_setting};
+use crate::refusal::Refusal;
 
 /// Intervals of one width, with open ends. All edges are whole multiples of `10^-scale`, and are
 /// stored as such.
@@ -109,7 +111,10 @@ impl Bins {
     }
 
     pub(crate) fn generalize(&self, value: &str, out: &mut String) -> Result<Effect, Refusal> {
-        self.classify(if self.ages { age::of_person(value)? } else { Decimal::parse(value)? }, out)
+        self.classify(
+            if self.ages { written_age::of_person(value)? } else { Decimal::parse(value)? },
+            out,
+        )
     }
 
     /// Appends the class of a number.
@@ -168,9 +173,9 @@ mod tests {
     use proptest::prelude::*;
     use serde_json::{Value, json};
 
-    use super::super::super::tests::run;
-    use super::super::METHOD;
     use super::*;
+    use crate::action::generalize::METHOD;
+    use crate::action::tests::run;
 
     fn bin(parameters: Value, value: &str) -> Result<Option<String>, Refusal> {
         run("generalize", parameters, None, value)

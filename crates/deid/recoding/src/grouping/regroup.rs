@@ -4,25 +4,25 @@
 //! Here the rarest choose first. Each joins a class, founds one with its nearest neighbours, or
 //! waits. Single moves and swaps then lower the loss. This is a heuristic.
 
-use super::cover::{Patient, class_loss};
+use crate::bands::cover::{Patient, class_loss};
 
 /// What a class and a wait cost, in the unit of the patients' losses.
 #[derive(Clone, Copy)]
-pub(super) struct Prices {
+pub(crate) struct Prices {
     /// The size that a class should have, and the size that it must have.
-    pub(super) size: usize,
-    pub(super) least_size: usize,
+    pub(crate) size: usize,
+    pub(crate) least_size: usize,
     /// For each class, since more classes mean more risk.
-    pub(super) class: f64,
+    pub(crate) class: f64,
     /// For each member that a class lacks of `size`.
-    pub(super) vacancy: f64,
-    pub(super) wait: f64,
+    pub(crate) vacancy: f64,
+    pub(crate) wait: f64,
     /// How many patients may wait although a class could be formed for them.
-    pub(super) most_waiting: usize,
+    pub(crate) most_waiting: usize,
 }
 
 /// The new classes. Any other patient joins an earlier class if one covers them, or else waits.
-pub(super) struct Regrouping<'a> {
+pub(crate) struct Regrouping<'a> {
     patients: &'a [Patient],
     /// By patient: the loss in the best earlier class.
     offers: &'a [Option<f64>],
@@ -35,14 +35,14 @@ pub(super) struct Regrouping<'a> {
 }
 
 impl Prices {
-    pub(super) fn cost(&self, patients: &[Patient], members: &[usize]) -> f64 {
+    pub(crate) fn cost(&self, patients: &[Patient], members: &[usize]) -> f64 {
         let vacancies = self.size.saturating_sub(members.len());
         class_loss(patients, members) + self.class + self.vacancy * vacancies as f64
     }
 }
 
 impl<'a> Regrouping<'a> {
-    pub(super) fn new(patients: &'a [Patient], offers: &'a [Option<f64>], prices: Prices) -> Self {
+    pub(crate) fn new(patients: &'a [Patient], offers: &'a [Option<f64>], prices: Prices) -> Self {
         let neighbours = (0..patients.len()).map(|own| by_likeness(patients, own)).collect();
         let class_of = vec![None; patients.len()];
         let mut regrouping =
@@ -54,13 +54,13 @@ impl<'a> Regrouping<'a> {
         regrouping
     }
 
-    pub(super) fn cost(&self) -> f64 {
+    pub(crate) fn cost(&self) -> f64 {
         let outside = self.class_of.iter().zip(self.offers).filter(|(class, _)| class.is_none());
         let outside: f64 = outside.map(|(_, offer)| offer.unwrap_or(self.prices.wait)).sum();
         outside + self.classes.iter().map(|(_, cost)| cost).sum::<f64>()
     }
 
-    pub(super) fn into_classes(self) -> Vec<Vec<usize>> {
+    pub(crate) fn into_classes(self) -> Vec<Vec<usize>> {
         self.classes.into_iter().map(|(members, _)| members).collect()
     }
 

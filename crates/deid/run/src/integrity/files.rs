@@ -17,12 +17,12 @@ use medveil_intake::source::{Source, names, parts};
 use medveil_platform::paths;
 use medveil_table::{Codec, IN_PARTS, Written, hash_parts};
 
-use super::Verification;
+use crate::integrity::verification::Verification;
 use crate::prepare::described;
 
 /// Checks that every file of the receipt exists with the listed records, and that there are no
 /// other files.
-pub(super) fn check_outputs(
+pub(crate) fn check_outputs(
     receipt: &Receipt,
     folder: &Path,
     job: &Job<'_>,
@@ -130,7 +130,7 @@ fn by_path(receipt: &Receipt) -> BTreeMap<&str, &FileReceipt> {
 
 /// Records, bytes and root of a file that is read as the receipt describes it. The inner `Err`
 /// describes a fault of the file.
-pub(super) fn side_of(
+pub(crate) fn side_of(
     source: &Source,
     written: Written<'_>,
     leaves: &Prf,
@@ -161,7 +161,7 @@ fn with_size(mut differences: Vec<Message>, expected: u64, found: u64) -> Vec<Me
 
 /// The differences between a file and its description in the receipt. With `placed` they include
 /// the place of the first difference.
-pub(super) fn side_differences(
+pub(crate) fn side_differences(
     expected: &Side,
     found: &Side,
     receipt: &Receipt,

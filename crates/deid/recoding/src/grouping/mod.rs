@@ -1,15 +1,18 @@
 //! Forms the classes of the patients who have no labels yet.
 
+mod regroup;
+mod windows;
+
 use medveil_anonymity::partition::{NONE, Partitioner, Requirement, Units};
 use medveil_treatment::labels::ONE_MAY_WAIT_IN;
 
-use super::cover::{OpenLabels, Patient};
-use super::regroup::{Prices, Regrouping};
+use self::regroup::{Prices, Regrouping};
+use self::windows::Sizes;
 use super::traits::{self, OpenClass, Trait, describe};
-use super::windows::{self, Sizes};
 use crate::attributes::Attribute;
+use crate::bands::cover::{OpenLabels, Patient};
 use crate::parallel;
-use crate::solve::RecodingProblem;
+use crate::problem::RecodingProblem;
 
 /// Where the new patients go.
 #[derive(Default)]

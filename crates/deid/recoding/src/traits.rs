@@ -1,4 +1,5 @@
-//! Describes the patients and the earlier classes of a study in the terms of [`super::cover`].
+//! Describes the patients and the earlier classes of a study in the terms of
+//! [`cover`](crate::bands::cover).
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,13 +9,14 @@ use foldhash::HashMap;
 use medveil_anonymity::partition::Domain;
 use medveil_treatment::labels::band;
 
-use super::banding::stated_width;
-use super::cover::{HIDDEN, Mark, Patient, TraitValue};
-use super::{is_hidden, life};
 use crate::attributes::Attribute;
+use crate::bands::cover::{HIDDEN, Mark, Patient, TraitValue};
+use crate::bands::life;
+use crate::labels::is_hidden;
+use crate::problem::RecodingProblem;
 use crate::register::LabelClass;
 use crate::scale::range_text;
-use crate::solve::RecodingProblem;
+use crate::true_labels::stated_width;
 
 /// A class of an earlier delivery that newcomers may join.
 #[derive(Clone)]

@@ -3,13 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::life::{ADULT_REACH, Years};
+use crate::bands::life::{ADULT_REACH, Years};
 
 /// The sizes of a window.
 #[derive(Clone, Copy)]
-pub(super) struct Sizes {
-    pub(super) wanted: usize,
-    pub(super) least: usize,
+pub(crate) struct Sizes {
+    pub(crate) wanted: usize,
+    pub(crate) least: usize,
 }
 
 /// Patients with the same labels to choose from, as the last and the first of those.
@@ -17,7 +17,7 @@ type Run = ((i64, i64), Vec<u32>);
 
 /// The windows, and a last group of those who fit none and so lose the value. Each part is sorted
 /// and meets `accepts`, provided that the whole group does.
-pub(super) fn cut(
+pub(crate) fn cut(
     group: &[u32],
     labels: impl Fn(u32) -> Option<Years>,
     sizes: Sizes,
@@ -94,8 +94,8 @@ const LEFT_OUT: f64 = 100.0;
 
 #[cfg(test)]
 mod tests {
-    use super::super::life::labels_of_age;
     use super::*;
+    use crate::bands::life::labels_of_age;
 
     fn parts(ages: &[i64]) -> Vec<Vec<i64>> {
         let group = Vec::from_iter(0..ages.len() as u32);

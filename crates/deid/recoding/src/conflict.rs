@@ -4,7 +4,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::needs::Precision;
 use medveil_words::Words;
 
-use super::shortfall::{Need, Shortfall};
+use super::shortfall::Shortfall;
+use crate::attributes::Need;
 use crate::settings::RecodingSettings;
 
 /// A need that the plan's classes leave unmet.

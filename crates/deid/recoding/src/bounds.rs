@@ -9,17 +9,16 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 use medveil_treatment::labels::{OLDEST, band};
 
-use super::banding::{BandedValue, Banding};
-use super::cover::Mark;
-use super::later_ages::frozen_origin;
-use super::life::ADULT_REACH;
-use super::ruler::Ruler;
 use crate::attributes::Attribute;
+use crate::bands::banding::{BandedValue, Banding};
+use crate::bands::cover::Mark;
+use crate::bands::life::ADULT_REACH;
+use crate::bands::ruler::Ruler;
 use crate::finish::LabelledTable;
 use crate::frozen::may_have_changed;
 use crate::labels::UNCHANGED;
 use crate::observe::Role;
-use crate::solve::RecodingProblem;
+use crate::problem::{RecodingProblem, frozen_origin};
 
 /// The bands of one recoded column.
 #[derive(Clone, Debug, Default, PartialEq, BorshSerialize, BorshDeserialize)]

@@ -11,11 +11,14 @@
 //!
 //! Patients who are in only one of the releases have other views than those in both, because the
 //! recipient sees who came and who left. Releasing the same table once more reveals nothing new.
+//!
+//! Patients are distinguished by 64-bit fingerprints. With ten million patients, chance makes a
+//! class seem too large with a probability below 10^-5.
 
-use super::Joined;
-use super::fingerprint::{SEED, both, push, spread};
-use crate::persons::Persons;
-use crate::plan::Knows;
+use medveil_anonymity::fingerprint::{SEED, both, push, spread};
+use medveil_deid_core::assess::Joined;
+use medveil_deid_core::persons::Persons;
+use medveil_deid_core::plan::Knows;
 
 /// The views of patients, both as fingerprints.
 #[derive(Clone, Debug, Default)]

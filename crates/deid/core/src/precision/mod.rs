@@ -1,11 +1,15 @@
 //! The precision with which a study needs a variable.
 
+pub(crate) mod groups;
+pub(crate) mod unmet_needs;
+
 use std::fmt;
 use std::str::FromStr;
 
 use medveil_errors::{Message, message};
 
-use super::Groups;
+pub use self::groups::Groups;
+pub use self::unmet_needs::{UnmetNeed, UnmetNeeds};
 
 /// The coarsest form of a variable that serves the study.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,9 +1,11 @@
 //! Refuses rules that spell out identifiers, because receipts and reports quote the plan.
 
-use super::mention::is_placeholder;
-use crate::action::{ParameterError, Site};
-use crate::detect::hidden_identifier;
+use medveil_detect::hidden_identifier;
+
+use crate::action::Site;
+use crate::identity::mention::is_placeholder;
 use crate::kind::{Class, Kind};
+use crate::parameter::ParameterError;
 
 /// Checks the raw values that an action's settings list.
 pub(crate) fn check<'a>(
