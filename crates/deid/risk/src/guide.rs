@@ -21,6 +21,8 @@ pub struct Guide {
     pub(crate) is_for_breakdown: bool,
     /// Whether no search compares charts. An event then only notes whether it has one.
     pub(crate) ignores_charts: bool,
+    /// Whether a rehearsal has [completed](crate::Linker::keeping_sample) the sample.
+    pub(crate) has_sample: bool,
     /// `None` in a rehearsal.
     pub(crate) account: Option<AccountTerms>,
     pub(crate) first_column: ColumnId,
@@ -48,6 +50,11 @@ impl Guide {
     /// Whether patients outside the sample are read too, as relatives of those in it.
     pub fn has_groups(&self) -> bool {
         self.has_groups
+    }
+
+    /// Whether records are only counted, because the sample is complete.
+    pub fn has_sample(&self) -> bool {
+        self.has_sample
     }
 
     /// Whether the cells of a column are needed.

@@ -187,6 +187,16 @@ impl Linker {
         self
     }
 
+    /// Ends a rehearsal of all tables. When they are released in the same way, their records only
+    /// add what concerns the patients outside the sample too, whom the rehearsal has skipped.
+    #[must_use]
+    pub fn keeping_sample(mut self) -> Linker {
+        assert!(!self.guide.is_for_breakdown, "a measurement needs the whole sample");
+        self.guide.has_sample = true;
+        self.table_mut().released = Headcount::default();
+        self
+    }
+
     /// What a partition on another machine needs to read the current table.
     pub fn guide(&self) -> &Guide {
         &self.guide
@@ -208,6 +218,23 @@ impl Linker {
     /// The same for records whose columns are already coded.
     pub fn add_records(&self, layout: &Layout, block: &RecordBlock<'_>) {
         let guide = &self.guide;
+        let account = guide.account.as_ref().map(|terms| TableAccount::new(terms, layout, block));
+        let mut part = TableSample { account: account.unwrap_or_default(), ..Default::default() };
+        block.shown_relatives().for_each(|(.., other)| part.relatives.push(other));
+        let released = if guide.is_for_breakdown { Vec::new() } else { block.released_patients() };
+        {
+            let mut table = self.table_mut();
+            table.merge(part);
+            table.released.extend(released);
+        }
+        if !guide.has_sample {
+            self.sample(layout, block);
+        }
+    }
+
+    /// Adds the records of the sampled patients to their events.
+    fn sample(&self, layout: &Layout, block: &RecordBlock<'_>) {
+        let guide = &self.guide;
         let [linked_limit, alone_limit] = *self.limits();
         let source = BlockSource { block, layout, guide, is_alone: false };
         let selection = Selection::new(source, linked_limit.or(guide.limit));
@@ -216,21 +243,16 @@ impl Linker {
             let source = BlockSource { is_alone: true, ..source };
             BlockParts::new(source, &Selection::new(source, alone_limit))
         });
-        let account = guide.account.as_ref().map(|terms| TableAccount::new(terms, layout, block));
-        let mut part = TableSample {
+        let part = TableSample {
             columns: describe_columns(layout, block.marks),
-            account: account.unwrap_or_default(),
             releases_any: selection.releases_any,
             ranked: selection.ranked,
             kinship: if guide.has_groups { Kinship::new(source) } else { Kinship::default() },
             ..TableSample::default()
         };
-        block.shown_relatives().for_each(|(.., other)| part.relatives.push(other));
-        let released = if guide.is_for_breakdown { Vec::new() } else { block.released_patients() };
 
         let mut table = self.table_mut();
         table.merge(part);
-        table.released.extend(released);
         linked.add_to(&mut table.linked);
         if let Some(alone) = alone {
             alone.add_to(&mut table.alone);
@@ -269,8 +291,8 @@ impl Linker {
             self.guide.follow(&mut table.linked);
             self.guide.ranked.add(&table.ranked);
             self.guide.first_column = self.columns.len() as ColumnId;
-            self.relatives.add(&table.relatives);
         }
+        self.relatives.add(&table.relatives);
         let TableSample { linked, released, kinship, .. } = table;
         *self.table_mut() = TableSample { linked, released, kinship, ..TableSample::default() };
     }

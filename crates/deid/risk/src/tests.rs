@@ -380,3 +380,21 @@ fn a_sample_for_a_breakdown_gives_the_same_breakdown() {
     });
     assert_eq!(whole, narrow);
 }
+
+#[test]
+fn a_release_that_keeps_the_rehearsals_sample_states_the_same_figures() {
+    let columns = [place(), diagnosis(), admission()];
+    let row = |n: u64| (n / 2, vec![kept(n / 2 % 900), hidden(n % 7), shifted(n / 2, n % 300)]);
+    let rows = Vec::from_iter((0..40_000).map(row));
+    let release = |linker: Linker| {
+        let mut linker = linker.with_account(&plan(), Vec::new(), Vec::new());
+        add_table(&mut linker, &columns, [(0, &rows[..])].into_iter());
+        (linker.measure(), linker.account("visits.csv").to_vec())
+    };
+
+    let mut rehearsal = linker();
+    add_table(&mut rehearsal, &columns, [(0, &rows[..])].into_iter());
+    let (measurement, account) = release(rehearsal.keeping_sample());
+    assert!(!measurement.grade(Knowledge::Demographics).unwrap().complete);
+    assert_eq!((measurement, account), release(linker()));
+}

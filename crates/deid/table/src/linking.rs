@@ -44,10 +44,8 @@ impl<'a> RiskFeed<'a> {
     /// Whether the measure will skip the records of a patient.
     fn leaves_out(&self, patient: u64) -> bool {
         let (guide, layout) = (self.linker.guide(), &self.layout);
-        layout.is_linked
-            && !guide.has_groups()
-            && patient != NOBODY
-            && guide.leaves_out(layout, patient)
+        let may_be_skipped = layout.is_linked && !guide.has_groups() && patient != NOBODY;
+        guide.has_sample() || may_be_skipped && guide.leaves_out(layout, patient)
     }
 
     /// The same for each of these patients.
@@ -68,7 +66,9 @@ impl<'a> RiskFeed<'a> {
         columns: Vec<CodedColumn<'_>>,
     ) {
         let taken = done.taken_rows();
+        let guide = self.linker.guide();
         let screen = binding.screen.as_ref().zip(binding.model.as_ref());
+        let screen = screen.filter(|_| !guide.has_sample());
         let mut block = RecordBlock {
             records: self.record_keys(binding, rows, (people, done), &taken),
             columns,
@@ -77,7 +77,6 @@ impl<'a> RiskFeed<'a> {
                 .map_or_else(Vec::new, |(screen, model)| screen.all_answers(&model.table, rows)),
             ..RecordBlock::default()
         };
-        let guide = self.linker.guide();
         for (at, column) in self.layout.columns.iter().enumerate() {
             if column.role == Role::Relative {
                 let named = people_in(binding, rows, at).into_iter().enumerate();
@@ -85,7 +84,7 @@ impl<'a> RiskFeed<'a> {
                 block.relatives.extend(named.map(|(row, other)| (row, at, other)));
             }
         }
-        if guide.has_groups() {
+        if guide.has_groups() && !guide.has_sample() {
             block.members = memberships(binding, rows, (people, done));
         }
         self.linker.add_records(&self.layout, &block);

@@ -2,6 +2,7 @@
 //!
 //! Classes of k do not bound what dates and other columns give away. So under a limit on the
 //! measured risk, the recoding is rehearsed, and tightened until the measure is within the limit.
+//! The last rehearsal of tables then is the measure that the release states.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::identity;
@@ -45,6 +46,8 @@ pub(super) struct Recoding<'a> {
     pub(super) labels: Option<Arc<Labels>>,
     /// If a rehearsal was saved: the risk above which it would have tightened the recoding.
     pub(super) unrehearsed_target: Option<f64>,
+    /// The sample of the last rehearsal, if the release states its measure.
+    pub(super) rehearsed: Option<Linker>,
     pub(super) succession: Succession,
     /// The patients of the formats other than tables, until they are recoded.
     others: Vec<(&'static str, PatientTable)>,
@@ -73,6 +76,7 @@ impl<'a> Recoding<'a> {
             local: None,
             of_formats: BTreeMap::new(),
             unrehearsed_target: None,
+            rehearsed: None,
             succession,
             others: Vec::new(),
             labels: None,
@@ -153,13 +157,20 @@ impl<'a> Recoding<'a> {
         };
         let mut local = self.recode(&mut recoder, &tightening)?;
         self.unrehearsed_target = (!must_rehearse && !local.has_dates()).then_some(most);
+        // Demographics seldom need more than two tries, so each collects all that a release states.
+        // The records of other formats are measured only as they are written.
+        let keeps_sample = Knowledge::assumed_by(request.plan) == Knowledge::Demographics
+            && schema.sources.files.iter().all(|source| source.format.table().is_some());
         for rehearsal in 0..MOST_REHEARSALS {
             if self.unrehearsed_target.is_some() || !local.refusals().is_empty() {
                 break;
             }
             let needs_echo = |found: &Breakdown| tightening.needs_echo(&local, found, most);
             let limit = tightening.target(&local, most);
-            let found = self.rehearse(&local, Linker::for_breakdown)?.breakdown(limit, &needs_echo);
+            let narrow = if keeps_sample { identity } else { Linker::for_breakdown };
+            let linker = self.rehearse(&local, narrow)?;
+            let found = linker.breakdown(limit, &needs_echo);
+            self.rehearsed = keeps_sample.then(|| linker.keeping_sample());
             if let Some(held) = first_try_held.filter(|_| rehearsal == 0) {
                 held.store(found.is_none(), Ordering::Relaxed);
             }
@@ -248,7 +259,8 @@ impl<'a> Recoding<'a> {
         recoder: &mut Recoder,
         tightening: &Tightening,
     ) -> Result<LocalRecoding, DatasetError> {
-        // The labels of the last try would double the memory.
+        // The sample and the labels of the last try would double the memory.
+        self.rehearsed = None;
         if self.succession.discard_labelling() {
             self.bound.tables.shared.follow(&SharedLabels::default(), &[]);
         }

@@ -262,8 +262,8 @@ impl<'a> ReleaseWriter<'a> {
         let Request { plan, study, .. } = schema.request();
         let newcomers = recoding.succession.labelling().map(|all| all.labels.newcomers());
         let waiting = recoding.succession.waiting().to_vec();
-        let linker =
-            Linker::new(plan, study).with_account(plan, newcomers.unwrap_or_default(), waiting);
+        let linker = recoding.rehearsed.take().unwrap_or_else(|| Linker::new(plan, study));
+        let linker = linker.with_account(plan, newcomers.unwrap_or_default(), waiting);
         recoding.bound.tables.shared.replace_linker(Some(linker.on_threads(schema.job.threads)));
         recoding.succession.begin_writing(&schema.request(), &mut recoding.bound.tables.shared);
         let revealing_notes = recoding.local.as_ref().and_then(|local| {
