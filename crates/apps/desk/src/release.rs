@@ -100,8 +100,9 @@ async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
         p .lead { bdi { (purpose::title(look, &run.plan)) } }
         @if visitor.parameters.contains_key(INPUT) {
             p .notice role="alert" { (look.say(
-                "An input file has changed, so no release was made. Check the new figures.",
-                "输入文件已改变，因此未生成发布包。请核对新的数据。"
+                "An input file has changed, or the study has another delivery. So no release was \
+                 made. Check the new figures.",
+                "输入文件已改变，或本研究已有另一次交付，因此未生成发布包。请核对新的数据。"
             )) }
         }
         @if visitor.parameters.contains_key("changed") {
@@ -272,16 +273,19 @@ async fn create(
         let scan = visitor.scan(&work).await?;
         draft.fit_edits(&scan);
     }
-    work.state().run.take_if(|run| {
+    let earlier = work.state().run.take_if(|run| {
         let was_delivered = run.release.get().is_some_and(|job| job.peek().is_some());
         was_delivered
             || run.job.has_failed()
             || run.language != visitor.language
             || !run.draft.key.exists()
     });
-    // The steward approves the figures on the page, and those were of one state of the files.
-    let is_unseen =
-        |run: &Run| fields.find(INPUT).is_some_and(|seen| seen != run.scope.stamp.to_string());
+    // The steward approves the figures on the page, and those were of one state of the files. An
+    // edit that keeps a file's size and time shows only when the release is written.
+    let is_unseen = |run: &Run| {
+        fields.find(INPUT).is_some_and(|seen| seen != run.scope.stamp.to_string())
+            || earlier.as_deref().is_some_and(Run::is_outdated)
+    };
     match visitor.run(&work).await? {
         Some(run) if is_unseen(&run) => {
             return Ok(work.redirect(&format!("/release?{INPUT}=changed")));

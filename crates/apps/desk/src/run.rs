@@ -217,6 +217,12 @@ impl Run {
         self.release.get().and_then(Job::succeeded) == Some(true)
     }
 
+    /// Whether writing the release has shown that the figures of its trial no longer hold.
+    pub(crate) fn is_outdated(&self) -> bool {
+        let failure = self.release.get().and_then(Job::peek).and_then(Result::err);
+        failure.is_some_and(|failed| failed.message.code() == "study.busy")
+    }
+
     pub(crate) fn is_busy(&self) -> bool {
         self.job.peek().is_none() || self.release.get().is_some_and(|job| job.peek().is_none())
     }

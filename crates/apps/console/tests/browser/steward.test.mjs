@@ -431,6 +431,20 @@ test("a draft has no download, and a changed input or plan discards the release"
   assert.deepEqual(await statuses(), [404, 404, 404]);
   await ask("/data/1/release", await form());
   assert.deepEqual(await statuses(), [200, 200, 200]);
+
+  // An edit that keeps the file's size and time shows only when the release is written.
+  const file = `${folder}/就诊.csv`;
+  const backdate = () => fs.utimesSync(file, 1e9, 1e9);
+  backdate();
+  const seen = await form();
+  const [header, first, second, ...rest] = fs.readFileSync(file, "latin1").split("\n");
+  fs.writeFileSync(file, [header, second, first, ...rest].join("\n"), "latin1");
+  backdate();
+  await ask("/data/1/release", seen);
+  assert.match(await (await ask("/data/1/release", seen)).text(), /input file has changed/);
+  assert.deepEqual(await statuses(), [404, 404, 404]);
+  await ask("/data/1/release", await form());
+  assert.deepEqual(await statuses(), [200, 200, 200]);
 });
 
 test("a desk without a node registers a fingerprint, once", async (t) => {
