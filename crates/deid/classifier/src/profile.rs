@@ -191,6 +191,7 @@ impl ColumnProfile {
         let hashes = filled.map(|(code, text)| (code, loose_hash(text)));
         let admitted = Vec::from_iter(hashes.filter(|(_, hash)| self.values.admits(*hash)));
 
+        self.values.expect(admitted.len());
         let counts = (admitted.len() > MOST_SEARCHES).then(|| rows_by_code(codes, texts.len()));
         let search = |code: u32| {
             codes.iter().fold(0_u32, |rows, own| rows.wrapping_add(u32::from(*own == code)))

@@ -45,6 +45,13 @@ impl<T> Sample<T> {
         }
     }
 
+    /// Makes room for so many first values, which saves growing step by step.
+    pub fn expect(&mut self, values: usize) {
+        if self.entries.is_empty() {
+            self.entries.reserve(values.min(self.capacity));
+        }
+    }
+
     /// Adds the sample of later rows. `combine` joins the entries of a value that both have.
     pub fn absorb(&mut self, later: Sample<T>, combine: impl Fn(&mut T, T)) {
         for (hash, entry) in later.entries {

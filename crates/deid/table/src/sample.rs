@@ -126,6 +126,11 @@ impl Candidates {
     }
 
     fn push(&mut self, record: u64, text: SmolStr) {
+        if self.values.len() == self.values.capacity() {
+            // Doubling would go far beyond the most that a sample holds, in every column.
+            let size = (4 * self.values.len()).clamp(16, VALUES + SURPLUS);
+            self.values.reserve_exact(size.saturating_sub(self.values.len()));
+        }
         self.values.push((record, text));
         if self.values.len() == VALUES + SURPLUS {
             self.values.select_nth_unstable_by_key(VALUES - 1, |(record, _)| rank(*record));

@@ -132,14 +132,16 @@ pub(super) fn open<C: CsvContent>(
 ) -> Result<OpenCsv<C::Bytes>, TableError> {
     let hints = job.hints;
     let (mut input, learnt) = input.into_parts(job);
-    let mut head = Vec::with_capacity(HEAD);
+    // Reading clears all spare room first, so a small table must not get that of a large one.
+    let mut head = Vec::new();
     input.by_ref().take(HEAD as u64).read_to_end(&mut head)?;
     let encoding = match hints.encoding {
         Some(encoding) => encoding,
         None => Encoding::detect(&head, head.len() < HEAD)?,
     };
+    let size = head.len();
     let mut text = TextReader::new(input, head, encoding);
-    let mut head = Vec::with_capacity(HEAD);
+    let mut head = Vec::with_capacity(size);
     text.read_at_most(&mut head, HEAD)?;
     let returns = !hints.clean && ends_in_returns(&head);
     if returns {
