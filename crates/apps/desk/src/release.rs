@@ -280,12 +280,12 @@ async fn create(
             || run.language != visitor.language
             || !run.draft.key.exists()
     });
-    // The steward approves the figures on the page, and those were of one state of the files. An
-    // edit that keeps a file's size and time shows only when the release is written.
-    let is_unseen = |run: &Run| {
-        fields.find(INPUT).is_some_and(|seen| seen != run.scope.stamp.to_string())
-            || earlier.as_deref().is_some_and(Run::is_outdated)
-    };
+    if earlier.is_some_and(|run| run.is_outdated()) {
+        work.state().hidden_changes += 1;
+    }
+    // The steward approves the figures on the page, and those were of one state of the files.
+    let is_unseen =
+        |run: &Run| fields.find(INPUT).is_some_and(|seen| seen != run.scope.stamp.to_string());
     match visitor.run(&work).await? {
         Some(run) if is_unseen(&run) => {
             return Ok(work.redirect(&format!("/release?{INPUT}=changed")));

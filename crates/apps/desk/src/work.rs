@@ -55,6 +55,9 @@ pub(super) struct State {
     first_revision: usize,
     /// Whether the latest draft could not be written to disk.
     pub(super) is_unsaved: bool,
+    /// The changes that only writing a release has shown, such as an edit that keeps a file's size
+    /// and time. Each gives the files a new stamp.
+    pub(super) hidden_changes: u64,
     /// The sheet of an earlier draft that [reads alike](Draft::reads_like), with its stamp.
     earlier_sheet: Option<(u64, Arc<Sheet>)>,
     pub(super) scan: Option<Scanning>,
@@ -268,6 +271,7 @@ impl Work {
     /// A hash of the names, sizes and times of the files that are read in place.
     fn stamp(&self) -> u64 {
         let mut hasher = DefaultHasher::new();
+        self.state().hidden_changes.hash(&mut hasher);
         let paths = self.inputs.iter().filter(|path| path.is_absolute());
         for path in
             paths.flat_map(|it| if it.is_dir() { files_under(it) } else { vec![it.clone()] })

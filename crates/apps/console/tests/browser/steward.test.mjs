@@ -441,8 +441,10 @@ test("a draft has no download, and a changed input or plan discards the release"
   fs.writeFileSync(file, [header, second, first, ...rest].join("\n"), "latin1");
   backdate();
   await ask("/data/1/release", seen);
-  assert.match(await (await ask("/data/1/release", seen)).text(), /input file has changed/);
-  assert.deepEqual(await statuses(), [404, 404, 404]);
+  for (let press = 0; press < 2; press++) {
+    assert.match(await (await ask("/data/1/release", seen)).text(), /input file has changed/);
+    assert.deepEqual(await statuses(), [404, 404, 404]);
+  }
   await ask("/data/1/release", await form());
   assert.deepEqual(await statuses(), [200, 200, 200]);
 });
