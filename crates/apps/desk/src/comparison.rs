@@ -84,7 +84,11 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         return Ok(visitor.wait(&work, title, &writing));
     };
     let copy = copy.map_err(|failed| visitor.failure(failed, Some(&work)))?;
-    let (pseudonyms, number) = (&copy.pseudonyms, visitor.number("patient"));
+    let pseudonyms = &copy.pseudonyms;
+    let number = match visitor.parameters.contains_key("patient") {
+        true => visitor.number("patient"),
+        false => first_patient(&copy, table, source).await.unwrap_or(0),
+    };
     let excerpts = excerpts(&copy.run, &output, (table, source), pseudonyms.get(number)).await;
     let [before, after] = excerpts.map_err(|failed| visitor.failure(failed, Some(&work)))?;
     Ok(visitor.page(title).body(html! {
@@ -156,6 +160,24 @@ async fn write_copy(setup: Setup) -> Result<WrittenCopy, Failed> {
 /// The column with the patient's own number. A table that is linked through visits has none.
 fn patient_column(table: &Table) -> Option<&String> {
     table.model.as_ref().filter(|model| model.through.is_none())?.patient.as_ref()
+}
+
+/// The position of a table's first patient among the pseudonyms, which are those of all files.
+async fn first_patient(copy: &WrittenCopy, table: &Table, source: &Source) -> Option<usize> {
+    let (column, source) = (patient_column(table)?.clone(), source.clone());
+    let hints = copy.run.draft.reading.hints().ok()?;
+    let first = spawn(move |cancelled| {
+        let mut reader = Reader::new(None);
+        let mut add = |row: &[&str]| {
+            reader.add(row)?;
+            if reader.rows > 0 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        };
+        source.read_rows(&job(hints, cancelled), &mut |row| add(&row)).map_err(Failed::coded)?;
+        let Reader { excerpt, .. } = reader;
+        Ok(excerpt.position(&column).and_then(|at| excerpt.sample.first()?.get(at).cloned()))
+    });
+    let first = first.await.ok()??;
+    copy.pseudonyms.iter().position(|(number, _)| identity(number) == identity(&first))
 }
 
 /// Reads the input and the release of a table.
