@@ -65,6 +65,7 @@ impl ExamplePreview {
         let disputes = {
             let study = study.clone().with_extract(Arc::clone(&whole));
             let request = Request { plan: &plan, study: &study, ..*request };
+            medveil_drafting::meaning::group_shifts::share(&request, &whole);
             disputes::find(&request, sources, &whole, job)?
         };
 

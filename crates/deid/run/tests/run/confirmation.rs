@@ -22,6 +22,7 @@ use crate::common::runs::job;
 struct Source {
     folder: tempfile::TempDir,
     dictionary: Schema,
+    plan: &'static str,
 }
 
 const PATIENTS: &str = "patient_id,sex,care_home,score";
@@ -41,7 +42,7 @@ impl Source {
         fs::create_dir(folder.path().join("in")).expect("it is writable");
         let key = MasterKey::from_bytes([7; 32]).to_text();
         fs::write(folder.path().join("key"), key).expect("it is writable");
-        Source { folder, dictionary: Schema::default() }
+        Source { folder, dictionary: Schema::default(), plan: "hipaa-limited-data-set" }
     }
 
     fn new() -> Source {
@@ -78,8 +79,7 @@ impl Source {
         let mut options = RunOptions::default();
         (options.key, options.schema) = (Some(self.path("key")), Some(self.dictionary.clone()));
         options.require_confirmed = true;
-        let plan =
-            Plan::from_toml(builtin::text("hipaa-limited-data-set").expect("it is built in"));
+        let plan = Plan::from_toml(builtin::text(self.plan).expect("it is built in"));
         Run::new(plan.expect("a valid plan"), options).expect("valid options")
     }
 
@@ -161,6 +161,23 @@ fn the_sheet_shows_the_values_that_the_release_has() {
             assert!(shown.is_empty() || released.iter().any(|cell| cell.starts_with(shown)));
         }
     }
+}
+
+#[test]
+fn the_sheet_shows_the_shift_that_related_patients_share() {
+    let mut source = Source { plan: "research-cohort", ..Source::empty() };
+    source.write("visits", "patient_id,family_id,admit_date", |n| {
+        format!("P{},F{},2023-03-{:02}", 40_100 + 7 * n, 7100 + n / 3, 1 + n % 28)
+    });
+    source.confirm_rest();
+    assert!(source.dictionary.has_groups());
+    let sheet = source.sheet();
+    source.release().unwrap();
+
+    let released = source.released("visits", "admit_date");
+    let dates = sheet.entries().find(|entry| entry.header == "admit_date").unwrap();
+    assert_eq!(dates.examples.len(), 3);
+    assert!(dates.examples.iter().all(|shown| released.contains(&shown.output)));
 }
 
 #[test]
