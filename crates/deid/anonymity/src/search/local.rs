@@ -1,5 +1,9 @@
 //! Local recoding: each record is generalised only as far as its own class requires.
 //!
+//! This serves `anonymize --local`, which refines the best global recoding by the user's metric,
+//! under every model. Releases use [`partition`](crate::partition) instead: it weighs what analyses
+//! lose, and knows neither metrics nor a population.
+//!
 //! # Method
 //! The table is divided into regions, and each region is refined greedily. A region is a set of
 //! tuples with one level for each attribute.

@@ -4,11 +4,15 @@
 //! Each worker thread feeds records to a [`Part`]. An [`Assessor`] [absorbs](Assessor::absorb) the
 //! parts in source order, and returns an [`Assessment`].
 //!
+//! These are exact counts for the plan's models, such as k and l. The readers of all formats make
+//! them, and the checker uses those readers, so they lie below `medveil-risk`. Only that crate
+//! searches for patients, and joins tables or releases.
+//!
 //! # Modules
 //! - `classes`, `risk` and `diversity` compute the risk figures. `tally`, `groups` and
 //!   `fingerprint` count in bounded memory, and `followed` tells the threads what is still counted.
 //! - `measurement` has the risk of a whole release, which `medveil-risk` measures.
-//! - `joined` and `views` join tables and releases. `population` takes the table as a sample.
+//! - `joined` has the classes over several tables. `population` takes the table as a sample.
 //! - `utility` computes the utility figures from a `sample`.
 //! - `check` compares the figures with the plan, and `threshold` has the usual limits. `assessment`
 //!   has the results. `share` carries the counts of a partition to another machine, and `waiting`
