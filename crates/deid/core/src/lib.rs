@@ -14,7 +14,8 @@
 //! | [`input`] | reads lists and settings files, and finds columns |
 //! | [`identity`] | which identifiers belong to one patient |
 //! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
-//! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`], `recipient` | risk and utility |
+//! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
+//! | `recipient` | who gets a release, and how likely an attack is |
 //! | [`account`] | what finally became of the values of each variable |
 //! | [`receipt`], [`merkle`], [`spans`] | the proof that binds input, plan and output |
 
