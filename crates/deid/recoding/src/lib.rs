@@ -32,7 +32,8 @@
 //! | `omissions` | hide which visits had an entry omitted |
 //! | `births`, `timeline` | keep births before visits; move dates with recoded stays |
 //! | `tightening` | gives up more when the risk is too high |
-//! | `group`, `solved_tables`, `public` | recode some tables together; cut the links of a public release |
+//! | `group`, `solved_tables` | recode some tables together |
+//! | `public` | cuts the links of a public release |
 //! | `shards`, `spill` | recode the demographics of a large cohort in parts, which wait in files |
 //! | `settings`, `models` | what the plan and the run ask of a recoding |
 //! | `frozen`, `returning` | keep the labels of a study's earlier deliveries |
