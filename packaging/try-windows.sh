@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Tests the Windows program under Wine:  try-windows.sh EXE LINUX-PROGRAM NPM-FOLDER [TEST...]
 #
-# Needs Wine, MinGW, the sources of locales, and what the browser tests need. NPM-FOLDER keeps their
-# packages.
+# Needs Wine with unixODBC, MinGW, the sources of locales, and what the browser tests need.
+# NPM-FOLDER keeps their packages.
 set -Eeuo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 exe=$(realpath "$1") linux=$(realpath "$2") npm_folder=$(realpath -m "$3")
