@@ -33,8 +33,9 @@ pub struct Extract {
     /// By file.
     notices: Mutex<BTreeMap<String, FirstRecords>>,
     text_issues: Mutex<TextIssues>,
-    /// Every table asks for them, and finding them takes all columns of all tables.
+    /// Every table asks for these two, and finding them takes all columns of all tables.
     common_days: OnceLock<BTreeSet<i32>>,
+    releases_births: OnceLock<bool>,
 }
 
 /// What a study's earlier releases tell of a table.
@@ -95,6 +96,14 @@ impl Extract {
             let columns = self.schema.tables().iter().flat_map(|table| &table.columns);
             let days = columns.flat_map(|column| self.index.common_dates(column));
             days.map(|day| day.day_number()).collect()
+        })
+    }
+
+    /// Whether any table has a date of birth that the dictionary does not remove.
+    pub fn releases_births(&self) -> bool {
+        *self.releases_births.get_or_init(|| {
+            let mut columns = self.schema.tables().iter().flat_map(|table| &table.columns);
+            columns.any(|column| column.kind == Some(Kind::BirthDate) && !column.remove)
         })
     }
 

@@ -109,11 +109,11 @@ impl TableModel {
     pub fn episode(&self) -> Option<usize> {
         let indirect =
             self.extract.schema().tables().iter().filter(|table| table.through.is_some());
-        let keys: Vec<&String> = indirect.filter_map(|table| table.link()?.key.as_ref()).collect();
+        let keys = indirect.filter_map(|table| table.link()?.key.as_ref());
         let is_episode = |at: &usize| {
             let column = &self.table.columns[*at];
             column.kind == Some(Kind::UniqueId)
-                && column.key.as_ref().is_some_and(|key| keys.contains(&key))
+                && column.key.as_ref().is_some_and(|key| keys.clone().any(|other| other == key))
         };
         self.link.into_iter().chain(0..self.table.columns.len()).find(is_episode)
     }

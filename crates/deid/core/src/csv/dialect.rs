@@ -8,6 +8,7 @@
 //! `csv (utf-8, semicolon, header) from windows-1252, 2 rows above the header, 1
 //! total`. Either description is enough to read both files again.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::encoding::{Encoding, UTF8_MARK, ends_in_returns, in_own_encoding, replace_returns};
@@ -409,12 +410,8 @@ fn detect_delimiter(text: &[u8]) -> u8 {
         // table.
         let run =
             |n: usize| counts.split(|other| *other != n).map(<[usize]>::len).max().unwrap_or(0);
-        counts
-            .iter()
-            .filter(|n| **n > 0)
-            .map(|n| (agreeing(*n), run(*n), *n))
-            .max()
-            .unwrap_or_default()
+        let distinct = BTreeSet::from_iter(counts.iter().copied().filter(|n| *n > 0));
+        distinct.into_iter().map(|n| (agreeing(n), run(n), n)).max().unwrap_or_default()
     };
     // If another delimiter cuts nearly every line alike, the commas may all belong to fractions and
     // texts.

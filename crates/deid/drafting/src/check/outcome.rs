@@ -61,9 +61,13 @@ pub(super) struct JoinSide {
     values: Vec<String>,
 }
 
-/// The released values of each join's child and parent, by the index of the join.
-#[derive(Default)]
-pub struct JoinOutputs(BTreeMap<usize, [KeyOutput; 2]>);
+/// What the release makes of the joins.
+pub struct JoinOutputs {
+    /// The indexes of the joins in which each file takes part.
+    by_file: BTreeMap<String, BTreeSet<usize>>,
+    /// The released values of each join's child and parent, by the index of the join.
+    outputs: BTreeMap<usize, [KeyOutput; 2]>,
+}
 
 /// What the release has in place of the shared values.
 #[derive(Default, PartialEq)]
@@ -90,6 +94,16 @@ impl JoinSide {
 }
 
 impl JoinOutputs {
+    pub fn new(found: &CheckFindings) -> JoinOutputs {
+        let mut by_file = BTreeMap::<String, BTreeSet<usize>>::new();
+        for (at, join) in found.joins.iter().enumerate() {
+            for side in [&join.child, &join.parent] {
+                by_file.entry(side.file.clone()).or_default().insert(at);
+            }
+        }
+        JoinOutputs { by_file, outputs: BTreeMap::new() }
+    }
+
     /// Passes the values of a table's joins through the very actions that released them.
     pub fn observe(
         &mut self,
@@ -98,11 +112,12 @@ impl JoinOutputs {
         done: &TableOutcome,
         study: &Study,
     ) {
-        for (at, join) in found.joins.iter().enumerate() {
+        for &at in self.by_file.get(file).into_iter().flatten() {
+            let join = &found.joins[at];
             let sides = [&join.child, &join.parent].into_iter().enumerate();
             for (index, side) in sides.filter(|(_, side)| side.file == file) {
                 if let Some((column, _)) = done.columns.get(side.column) {
-                    self.0.entry(at).or_default()[index] =
+                    self.outputs.entry(at).or_default()[index] =
                         KeyOutput::new(side, &column.fate, study);
                 }
             }
@@ -110,7 +125,7 @@ impl JoinOutputs {
     }
 
     fn holds(&self, at: usize, join: &ObservedJoin) -> bool {
-        match self.0.get(&at) {
+        match self.outputs.get(&at) {
             Some([KeyOutput::Nothing, _] | [_, KeyOutput::Nothing]) => false,
             Some([KeyOutput::Unknown, _] | [_, KeyOutput::Unknown]) | None => join.is_planned,
             Some([child, parent]) => child == parent,

@@ -92,14 +92,13 @@ impl BoundTables {
             cluster.share_facts(&mut shared).map_err(cluster::failed)?;
         }
         shared.allow(contributions).map_err(|error| fault_of_all(sources, error))?;
-        for (at, (source, look)) in sources.iter().zip(&looks).enumerate() {
-            let changed: Vec<(String, String)> = others(at)
-                .flat_map(|(other, look)| {
-                    let file = &sources[other].name;
-                    look.changed.iter().map(move |column| (file.clone(), column.clone()))
-                })
-                .collect();
-            if !look.kept.is_empty() && !changed.is_empty() {
+        let all_changed = Vec::from_iter(sources.iter().zip(&looks).flat_map(|(source, look)| {
+            look.changed.iter().map(|column| (source.name.clone(), column.clone()))
+        }));
+        for (source, _) in sources.iter().zip(&looks).filter(|(_, look)| !look.kept.is_empty()) {
+            let of_others = all_changed.iter().filter(|(file, _)| *file != source.name);
+            let changed = Vec::from_iter(of_others.cloned());
+            if !changed.is_empty() {
                 let beside = TableContext { file: &source.name, ..TableContext::default() };
                 read(request, source, beside, job, |input, terms, job| match source.spread() {
                     Some(spread) => spread.compare(input, terms, &changed, &mut shared, job),

@@ -282,7 +282,7 @@ impl<'a> ReleaseWriter<'a> {
             tracking: PatientTracking::new(&schema.request(), schema.sources.files.len()),
             columns: BTreeSet::new(),
             used_rules: BTreeSet::new(),
-            joins: JoinOutputs::default(),
+            joins: JoinOutputs::new(&schema.findings),
             pseudonyms: PseudonymSpaces::default(),
             patients: ReleasedPatients::default(),
             details: ReleaseDetails::default(),

@@ -88,11 +88,9 @@ impl BlockObserver<'_> {
 
     /// The dates of any other table, such as one of results, if the run releases births.
     fn other_dates(&self, binding: &Binding) -> Vec<usize> {
-        let tables = binding.model.iter().flat_map(|model| model.extract.schema().tables());
-        let mut columns = tables.flat_map(|table| &table.columns);
         let applies = !self.knows_everything
             && binding.patient.is_some()
-            && columns.any(|column| column.kind == Some(Kind::BirthDate) && !column.remove);
+            && binding.model.as_ref().is_some_and(|model| model.extract.releases_births());
         dates::released(binding).filter(|_| applies).collect()
     }
 
