@@ -11,6 +11,7 @@ use crate::args::{
 use crate::command;
 use crate::command::deliveries::DeliveriesArgs;
 use crate::command::quickstart::QuickstartArgs;
+use crate::command::recipients::RecipientsArgs;
 use crate::console::{Console, Lang};
 use crate::extension::{Extension, Standalone};
 use crate::failure::Failure;
@@ -79,6 +80,11 @@ At a terminal, the first form asks line by line. The output shows patient data."
   medveil deliveries --key hospital.key
   medveil deliveries --key hospital.key --study heart --deletions 2 > delete.csv")]
     Deliveries(DeliveriesArgs),
+    /// Show what each recipient has, and the combined risk
+    #[command(after_help = "Examples:
+  medveil recipients --key hospital.key --out recipients.html
+  medveil recipients --key hospital.key --same \"River University\" RU --by Lin")]
+    Recipients(RecipientsArgs),
     /// Host a study: run R or Python here, and release only reviewed outputs
     #[command(subcommand)]
     Enclave(command::enclave::EnclaveCommand),
@@ -179,6 +185,7 @@ pub fn run<P: Program>(
         Command::Assess(args) => command::assess::run(&args, console),
         Command::Plan(args) => command::plan::run(&args, console),
         Command::Deliveries(args) => command::deliveries::run(&args, console),
+        Command::Recipients(args) => command::recipients::run(&args, console),
         Command::Enclave(step) => command::enclave::run(step, console),
         Command::Key(args) => command::key::run(&args, console),
         Command::Reidentify(args) => command::reidentify::run(&args, console),

@@ -387,6 +387,25 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("withdrawals", "以 CSV 输出撤回清单每一行对应的患者；含患者信息，不得外传"),
         ],
     ),
+    (
+        "recipients",
+        &[
+            ("about", "显示各接收方已获得的数据及其合并风险"),
+            (
+                "after",
+                "示例：\n  medveil recipients --key hospital.key --out recipients.html\
+                 \n  medveil recipients --key hospital.key --same 江城大学 江大 --by 林医生",
+            ),
+            ("key", "密钥文件；接收方台账保存在其旁边"),
+            ("same", "登记：两个名称属于同一接收方"),
+            ("different", "登记：两个相近的名称属于互不共享数据的接收方"),
+            ("moved", "登记：该研究的历次交付自始至终仅由此接收方持有"),
+            ("destroyed", "登记：接收方已销毁该研究的全部交付"),
+            ("accept_loss", "在记录丢失的情况下继续；此后不再与丢失的内容对照"),
+            ("by", "你的姓名，与登记内容一同保存"),
+            ("out", "将台账写成网页，供委员会查阅"),
+        ],
+    ),
     ("key", &[("about", "生成密钥文件")]),
     (
         "key new",

@@ -68,6 +68,14 @@ fn is_device(stem: &str) -> bool {
     }
 }
 
+/// The folder in which the program keeps its own state for this user. It may not exist yet.
+pub fn state_folder() -> Option<PathBuf> {
+    let stated = std::env::var_os(if cfg!(windows) { "LOCALAPPDATA" } else { "XDG_STATE_HOME" });
+    let usual = || Some(std::env::home_dir()?.join(".local").join("state"));
+    let folder = stated.map(PathBuf::from).filter(|path| path.is_absolute()).or_else(usual);
+    folder.filter(|path| path.is_absolute()).map(|path| path.join("medveil"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -16,6 +16,7 @@ use medveil_words::Words;
 use serde::{Deserialize, Serialize};
 
 use crate::refusers::SelectedPatients;
+use crate::study::Study;
 
 /// What the exports of a study hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,6 +59,20 @@ pub struct DeliveryTerms {
     pub register: Arc<Mutex<Register>>,
     /// The patients of this export whom the study's sealed register may have under a former key.
     pub new_keys: Arc<[NewKey]>,
+    /// The recipient's other studies, the one with the latest delivery first.
+    pub other_studies: Arc<[OtherStudy]>,
+    /// Whether the recipient has nothing of this study yet, whatever drafts its register holds.
+    pub is_first: bool,
+}
+
+/// Another study whose deliveries the recipient holds.
+#[derive(Clone)]
+pub struct OtherStudy {
+    /// Its secrets, which open the register.
+    pub study: Study,
+    pub register: Sealed,
+    /// Whether its plan recodes patients, and so promises classes of some size.
+    pub recodes: bool,
 }
 
 /// The lists by which a study selects patients. No receipt may publish them.
@@ -140,6 +155,8 @@ pub struct Delivered {
     pub has_labels: bool,
     /// Whether it has figures that the next delivery's risk depends on.
     pub has_risk: bool,
+    /// Whether its risk covers the recipient's other studies.
+    pub covers_other_studies: bool,
     /// The pseudonyms of the patients who are gone.
     pub deletions: Vec<String>,
     pub warnings: Vec<Words>,

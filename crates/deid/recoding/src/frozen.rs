@@ -69,6 +69,12 @@ impl Labelling {
         let labels = labelling.labels.to_mut();
         labels.class_size = k as u64;
         labels.columns = locate_columns(tables, earlier);
+        labelling.waiting.clone_from(&earlier.held_back);
+        for table in tables.iter_mut().filter(|_| !earlier.held_back.is_empty()) {
+            for (released, patient) in table.released.iter_mut().zip(&table.patients) {
+                *released &= earlier.held_back.binary_search(&patient_key(*patient)).is_err();
+            }
+        }
         if earlier.is_empty() || lets_join(tables, settings) {
             return labelling;
         }
@@ -82,7 +88,7 @@ impl Labelling {
                 let rows = table.released.iter_mut().zip(&table.patients);
                 rows.for_each(|(released, patient)| *released &= !newcomers.contains(patient));
             }
-            labelling.waiting = newcomers.into_iter().map(patient_key).collect();
+            labelling.waiting.extend(newcomers.into_iter().map(patient_key));
         }
         labelling
     }
@@ -169,6 +175,7 @@ impl Labelling {
         labels.age_origins.extend(&earlier.age_origins);
         labels.is_refined = earlier.is_refined || self.is_refined;
         self.waiting.sort_unstable();
+        self.waiting.dedup();
         self
     }
 

@@ -132,7 +132,7 @@ pub(super) fn finish(
     let traits = local.map_or(&[][..], LocalRecoding::traits);
     let run = RunDecisions {
         bands: traits.iter().map(|outcome| bands(outcome, sources)).collect(),
-        earlier_deliveries: succession.earlier_deliveries(),
+        earlier_deliveries: succession.continued_deliveries(),
         absent_patients: succession.absent_patients(),
         ..RunDecisions::default()
     };

@@ -132,5 +132,6 @@ pub use medveil_intake::trial::{Trial, TrialCache};
 pub use medveil_study::needs::files::NOTE_FILES;
 pub use medveil_study::needs::files::format_name as name_in_needs;
 pub use medveil_study::recall_file;
+pub use medveil_study::recipients;
 pub use medveil_study::registered::{import_delivery, note_registration};
 pub use medveil_study::study_record::{Delivery, StudyHistory, deliver_trial, trial_delivery};

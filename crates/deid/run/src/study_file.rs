@@ -11,13 +11,13 @@ use medveil_deid_core::did_you_mean;
 use medveil_deid_core::input::{self, List, Origin, Sections};
 use medveil_deid_core::needs::Needs;
 use medveil_deid_core::plan::{Plan, builtin};
-use medveil_deid_core::study::Handover;
-use medveil_errors::{Coded, Message, message, phrase};
+use medveil_errors::{Coded, Message, message};
 use medveil_schema::Schema;
+use medveil_study::recipients::Accounts;
 use medveil_study::study_record::StudyHistory;
 use serde::Deserialize;
 
-use crate::{RunOptions, RunOutcome, read_withdrawals};
+use crate::{RunOptions, RunOutcome, key_file, read_withdrawals};
 
 /// A study as its file describes it. Its paths lead from the working directory.
 #[derive(Clone, Debug, Deserialize)]
@@ -311,26 +311,15 @@ impl StudyFile {
         Ok(Some(NumberList { name, rows: list.rows().map(|(_, cells)| cells).collect() }))
     }
 
-    /// Two recipients of one study could join their data by its pseudonyms.
+    /// The run would stop too, but could not name the line.
     fn check_recipient(&self, options: &RunOptions) -> Result<(), Message> {
-        let Some(now) = &self.recipient else { return Ok(()) };
-        let history =
-            history(options)?.filter(|study| study.deliveries.iter().any(|own| !own.draft));
-        let Some(before) = history.and_then(|history| history.recipient) else { return Ok(()) };
-        if Handover::is_same_recipient(&before, now) {
-            return Ok(());
-        }
-        let advice = phrase!(
-            "give another recipient a `study` of its own, or pass --recipient-name once if only \
-             the name has changed",
-            "另一接收方须使用另一个 `study`；如只是更名，请用 --recipient-name 指定一次"
-        );
-        let error = message!(
-            "needs.changed",
-            "the study's earlier deliveries went to `{before}`; {advice}",
-            "本研究此前交付给 `{before}`；{advice}"
-        );
-        Err(self.origin.locate("recipient", error))
+        // A key in a pipe can be read only once.
+        let path = options.key.as_ref().filter(|path| path.is_file());
+        let accounts =
+            path.and_then(|path| Accounts::open(path, &key_file::read(path).ok()?).ok()?);
+        let Some((accounts, name)) = accounts.zip(self.recipient.as_ref()) else { return Ok(()) };
+        let checked = accounts.check_study(options.study.as_ref().unwrap_or(&self.study), name);
+        checked.map_err(|error| self.origin.locate("recipient", error))
     }
 
     fn require(&self, key: &str, path: &Path) -> Result<(), Message> {

@@ -5,6 +5,7 @@
 //! | module | job |
 //! |---|---|
 //! | `study_record` | remembers a study's choices and deliveries, so that its releases join |
+//! | `recipients` | the account of each recipient: all releases and answers that it has |
 //! | `succession` | carries its patients' labels from one delivery to the next |
 //! | `flattened` | the records of other formats as tables, for the risk of several deliveries |
 //! | `needs` | holds a run to the columns and precision that its study needs |
@@ -13,6 +14,7 @@
 pub mod flattened;
 pub mod needs;
 pub mod recall_file;
+pub mod recipients;
 pub mod registered;
 pub mod study_record;
 pub mod succession;

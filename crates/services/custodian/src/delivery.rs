@@ -178,6 +178,13 @@ const FAILED: &[(&str, Text)] = &[
         Text::new("the cohort is too similar to an earlier release", "队列与此前的发布过于接近"),
     ),
     (
+        "custodian.other_project",
+        Text::new(
+            "together with another project of the recipient, it would single out patients",
+            "与该接收方的另一项目合并后，可能识别出个别患者",
+        ),
+    ),
+    (
         "custodian.empty",
         Text::new(
             "the granted classes and the plan leave no records",

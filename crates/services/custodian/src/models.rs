@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::identity::Precedent;
 use medveil_deid_core::kind::{Class, Kind};
@@ -23,6 +22,7 @@ use crate::classes::scope::Scope;
 use crate::layout::{Layout, SchemaFile};
 use crate::project::precedent;
 use crate::records::patient_of;
+use crate::run::Held;
 
 /// What the owner's run and the auditor's check both know of the whole dataset.
 pub(crate) struct Models {
@@ -43,8 +43,7 @@ pub(crate) struct Facts {
     pub(crate) omitted: Vec<(String, Message)>,
     /// For each file, the records of the source that it has.
     pub(crate) selected: BTreeMap<String, Arc<RecordSet>>,
-    /// The labels of the project's earlier deliveries, if they are frozen.
-    pub(crate) register: Option<Sealed>,
+    pub(crate) held: Held,
     /// Where the run leaves a need that it cannot meet.
     pub(crate) unmet: UnmetNeeds,
 }

@@ -103,6 +103,11 @@ pub enum Reason {
         /// The contract's smallest cohort.
         least: u64,
     },
+    /// The labels of another project of the recipient cannot be kept.
+    #[error(
+        "together with another project of the recipient, the release would single out patients"
+    )]
+    OtherProject,
     /// No record remains.
     #[error("the plan leaves no record")]
     Empty,
@@ -182,6 +187,7 @@ impl Reason {
             Reason::HandleUnknown => "custodian.handle_unknown",
             Reason::CohortSmall { .. } => "custodian.cohort_small",
             Reason::Differencing { .. } => "custodian.differencing",
+            Reason::OtherProject => "custodian.other_project",
             Reason::Empty => "custodian.empty",
             Reason::Risk { .. } => "custodian.risk",
             Reason::Epsilon { .. } => "custodian.epsilon",

@@ -15,6 +15,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use medveil_deid_core::delivery::Sealed;
 use medveil_deid_core::known_list::KnownList;
 use medveil_deid_core::plan::{Case, Plan};
 use medveil_deid_core::study::day_of_run;
@@ -48,7 +49,7 @@ use crate::project::continuation::mark_patient_index;
 use crate::project::removals::Removals;
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
-use crate::run::{Patients, Purpose, RunResult, engine, run};
+use crate::run::{Held, Patients, Purpose, RunResult, engine, run};
 use crate::selection::Selection;
 use crate::selection::needs::with_needs;
 use crate::store::Job;
@@ -384,10 +385,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
         let codes = plan.links().then(link).transpose()?;
         let purpose = Purpose { codes: codes.as_ref(), ..purpose };
-        let k = LocalRecoding::frozen_class_size(plan).filter(|_| !is_preview);
-        let register = k.map(|k| self.register_before(version, progress, (plan, k))).transpose()?;
-        let made =
-            run(&dataset, &patients, &purpose, identifiers, register, folder, &self.settings);
+        let held = self.held_labels(target, progress, (grant, plan))?;
+        let made = run(&dataset, &patients, &purpose, identifiers, held, folder, &self.settings);
         let mut made = made.map_err(|stop| match is_preview {
             true => stop.into(),
             false => self.advise(progress.request, (id, version), stop),
@@ -397,6 +396,23 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         make_private(folder)?;
         crate::common_model::state_in_release(&dataset.schema, folder)?;
         Ok(Trial { result: made, keys, removals, spans_numbers })
+    }
+
+    /// The labels that a run must keep. A trial has only those of other projects.
+    fn held_labels(
+        &self,
+        &Target { id, version, is_preview, .. }: &Target<'_>,
+        progress: &Progress,
+        (grant, plan): (&Grant, &Plan),
+    ) -> Result<Held, JobError> {
+        let Some(k) = LocalRecoding::frozen_class_size(plan) else { return Ok(Held::default()) };
+        let mut held = self.other_projects((id, version), progress, grant)?;
+        if !is_preview {
+            held.register = Some(self.register_before(version, progress, (plan, k))?);
+        } else if held.is_first && !held.others.is_empty() {
+            held.register = Some(Sealed::default());
+        }
+        Ok(held)
     }
 
     /// Applies the plan, and checks the result against the grant.

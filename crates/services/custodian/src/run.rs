@@ -8,7 +8,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_decisions::{Decision, Decisions, DecisionsError, Emptied};
 use medveil_deid_core::assess::{Assessment, Measurement};
-use medveil_deid_core::delivery::Sealed;
+use medveil_deid_core::delivery::{DeliveryTerms, OtherStudy, Sealed};
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::needs::{Impasse, Remedy, UnmetNeeds};
@@ -107,6 +107,16 @@ pub(crate) struct Findings {
     register: Option<Sealed>,
 }
 
+/// The labels that the recipient already has.
+#[derive(Default)]
+pub(crate) struct Held {
+    /// Those of the project's earlier deliveries, if they are frozen.
+    pub(crate) register: Option<Sealed>,
+    /// Its other projects, the one with the latest delivery first.
+    pub(crate) others: Vec<OtherStudy>,
+    pub(crate) is_first: bool,
+}
+
 /// The patients of a dataset's records, and those of them who are released.
 pub(crate) struct Patients<'a> {
     pub(crate) of: &'a RecordPatients,
@@ -152,7 +162,7 @@ pub(crate) fn run(
     patients: &Patients<'_>,
     purpose: &Purpose<'_>,
     identifiers: Option<Arc<Identifiers>>,
-    register: Option<Sealed>,
+    held: Held,
     out: &Path,
     settings: &Settings,
 ) -> Result<RunResult, Stop> {
@@ -160,7 +170,7 @@ pub(crate) fn run(
         tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder).map_err(failed)?;
     let Input { settled, given, facts } =
         write_input(dataset, patients, purpose, work.path(), settings)?;
-    let facts = Facts { identifiers: identifiers.clone(), register, ..facts };
+    let facts = Facts { identifiers: identifiers.clone(), held, ..facts };
     let unmet = facts.unmet.clone();
     let (released, Findings { measurement, register }) =
         deidentify(work.path(), &settled, facts, purpose, out, settings)
@@ -429,6 +439,9 @@ pub(crate) fn deidentify(
             other @ (DatasetError::Repeated { .. } | DatasetError::NoPopulation { .. }) => {
                 Reason::PlanRefused { fault: other.to_string() }
             }
+            DatasetError::Study(reason) if reason.code() == "study.recipient" => {
+                Reason::OtherProject
+            }
             other => failed(other),
         })?;
         let register = outcome.delivered.map(|delivered| delivered.register);
@@ -450,7 +463,10 @@ pub(crate) fn with_request<T>(
         *purpose;
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
-    let (register, unmet) = (facts.register.take(), facts.unmet.clone());
+    let (Held { register, others, is_first }, unmet) =
+        (std::mem::take(&mut facts.held), facts.unmet.clone());
+    let terms =
+        DeliveryTerms { other_studies: others.into(), is_first, ..DeliveryTerms::default() };
     let extract = models.extract(|file| settled.contains_key(file), scope, facts);
     let extract = extract.with_comments_withheld(!scope.covers_notes());
     let inputs = [PathBuf::from(input)];
@@ -463,6 +479,7 @@ pub(crate) fn with_request<T>(
             .in_year_of(time_ms / 1_000)
             .following(models.precedent())
             .with_register(register)
+            .with_delivery_terms(terms)
             .with_unmet_needs(unmet)
             .with_extract(extract.with_withheld(scope.withheld()).with_waived(scope.waived(plan))),
         folder: None,

@@ -64,7 +64,7 @@ impl Network {
             (network, cleaner)
         });
         let (shared, _) = &*SHARED;
-        let home = Home { folder: tempfile::tempdir().unwrap() };
+        let home = Home::empty();
         std::os::unix::fs::symlink(shared.home.path("network"), home.path("network")).unwrap();
         let members = shared.members.clone();
         Network { home, members, running: Vec::new(), environment: Vec::new() }
@@ -92,7 +92,7 @@ impl Network {
 
     /// The same under an edition of the ledger rules.
     pub(super) fn under_rules(rules: u64, seats: usize, top: &str, seatless: &[&str]) -> Network {
-        let home = Home { folder: tempfile::tempdir().unwrap() };
+        let home = Home::empty();
         let ports = free_ports(2 * (seats + seatless.len()));
         let names = (1..=seats)
             .map(|i| format!("hospital-{i}"))

@@ -307,7 +307,7 @@ fn seven_ports() -> u16 {
 
 #[test]
 fn the_demo_runs_seven_nodes_and_continues_the_same_chain() {
-    let home = Home { folder: tempfile::tempdir().unwrap() };
+    let home = Home::empty();
     let port = seven_ports().to_string();
     let demo = || {
         home.ok(&["demo", "--dir", "d", "--patients", "20", "--port", &port, "--exit", "--json"])
@@ -359,7 +359,7 @@ fn the_demo_runs_seven_nodes_and_continues_the_same_chain() {
 
 #[test]
 fn the_demo_stops_within_seconds_on_ctrl_c() {
-    let home = Home { folder: tempfile::tempdir().unwrap() };
+    let home = Home::empty();
     let port = (seven_ports() + 10).to_string();
     let mut demo = home.command(&["demo", "--dir", "d", "--patients", "0", "--port", &port]);
     let mut demo = demo.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
@@ -381,7 +381,7 @@ fn the_demo_stops_within_seconds_on_ctrl_c() {
 
 #[test]
 fn a_demo_does_not_touch_what_is_there() {
-    let home = Home { folder: tempfile::tempdir().unwrap() };
+    let home = Home::empty();
     std::fs::create_dir(home.path("d")).unwrap();
     home.write("d/notes.txt", "mine");
     let said = home.run(&["demo", "--dir", "d", "--exit"]);

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use maud::{Html, html};
 use medveil_deid_core::delivery::Exports;
-use medveil_errors::phrase;
+use medveil_run::key_file;
+use medveil_run::recipients::Accounts;
 use medveil_web::Look;
 
 use super::exports;
@@ -74,13 +75,13 @@ impl<'a> Naming<'a> {
         let (name, failure) = (named.study(), |failed| visitor.failure(failed, Some(work)));
         let existing = visitor.desk.0.studies.find(&named.key, &name).map_err(failure)?;
         let existing = existing.map(|study| study.settings);
-        let recipient = existing.as_ref().map_or("", |study| study.recipient.as_str());
-        if !recipient.is_empty() && !["", recipient].contains(&named.recipient.as_str()) {
-            return Err(failure(Failed::coded(phrase!(
-                "the study `{name}` delivers to {recipient}; choose a new study name, or both \
-                 recipients could join their data",
-                "研究 `{name}` 的接收方是{recipient}；请另取研究名称，否则双方的数据可以相互关联"
-            ))));
+
+        // The run would stop too, but only after the steward has done all the other steps.
+        let key = key_file::read(&named.key).ok().filter(|_| !named.recipient.is_empty());
+        if let Some(accounts) = key.and_then(|key| Accounts::open(&named.key, &key).ok().flatten())
+        {
+            let checked = accounts.check_study(&name, &named.recipient);
+            checked.map_err(|reason| failure(Failed::coded(reason)))?;
         }
         Ok(Self { fields, existing })
     }

@@ -3,7 +3,8 @@
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Html, html};
 use medveil_errors::Coded as _;
-use medveil_run::Delivery;
+use medveil_run::recipients::{Accounts, Disclosure};
+use medveil_run::{Delivery, key_file};
 use medveil_web::Look;
 
 use super::{Study, delivery, papers};
@@ -72,6 +73,7 @@ async fn show(visitor: Visitor, Path(id): Path<String>) -> Result<Response, Fail
         }
         (upload::forms(look, &format!("?study={}", study.id)))
         @if !study.deliveries.is_empty() { (deliveries(look, &study)) }
+        (account(look, &study.settings))
         (withdrawals::of_study(&visitor, &study.settings))
         (papers::of_study(&visitor, &study.id))
     }))
@@ -89,6 +91,35 @@ fn facts(look: &Look, settings: &Draft) -> Html {
     ];
     let given = facts.into_iter().filter(|(_, value)| !value.is_empty());
     parts::facts(given.map(|(name, value)| (name.to_owned(), html! { bdi { (value) } })))
+}
+
+/// All that the study's recipient has, if that is more than this study.
+fn account(look: &Look, settings: &Draft) -> Html {
+    let key = key_file::read(&settings.key).ok();
+    let accounts = key.and_then(|key| Accounts::open(&settings.key, &key).ok().flatten());
+    let Some(accounts) = accounts else { return html! {} };
+    let name = settings.study();
+    let is_own = |entry: &Disclosure| entry.release().is_some_and(|own| own.study == name);
+    let account = accounts.all().into_iter().find(|account| account.disclosures.iter().any(is_own));
+
+    let title = look.say("All that this recipient has", "该接收方已获得的全部数据");
+    let heads = [("When", "时间"), ("What", "内容"), ("Protection", "保护情况")];
+    let heads = heads.map(|(en, zh)| (look.say(en, zh), false));
+    let row = |entry: &Disclosure| {
+        let cells =
+            [entry.content(), entry.protection()].map(|own| html! { bdi { (look.text(&own)) } });
+        [html! { (entry.time) }].into_iter().chain(cells).collect()
+    };
+    html! {
+        @if let Err(loss) = accounts.check_complete() {
+            p .notice { (loss.in_language(look.language)) }
+        }
+        @if let Some(account) = account.filter(|own| !own.disclosures.iter().all(is_own)) {
+            h2 { (title) }
+            p { (look.text(&account.summary())) }
+            (parts::table(look, title, &heads, account.disclosures.iter().rev().map(row)))
+        }
+    }
 }
 
 fn deliveries(look: &Look, study: &Study) -> Html {

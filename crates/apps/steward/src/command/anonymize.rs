@@ -134,7 +134,7 @@ fn page(
     console: &Console,
 ) -> String {
     let name = args.input.file_name().unwrap_or_default().to_string_lossy();
-    let time = chrono::Utc::now().format("%Y-%m-%d %H:%M UTC").to_string();
+    let time = super::now();
     SearchReport {
         table: &name,
         time: &time,

@@ -36,6 +36,7 @@ mod next_command;
 pub mod plan;
 pub mod plan_file;
 pub mod quickstart;
+pub mod recipients;
 pub mod reidentify;
 pub mod review;
 pub mod sample_visit;
@@ -66,6 +67,11 @@ pub fn job<'a>(
 /// The number of cores of this machine.
 pub fn cores() -> NonZeroUsize {
     std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN)
+}
+
+/// The present time, as reports and records state it.
+pub fn now() -> String {
+    chrono::Utc::now().format("%Y-%m-%d %H:%M UTC").to_string()
 }
 
 /// The day for which a command that runs now computes ages.

@@ -30,7 +30,8 @@ const COMMANDS: &[Group] = &[
     Group::new(
         "De-identification",
         "去标识化",
-        "scan review deid deliveries verify plan key assess anonymize clean-text reidentify pacs",
+        "scan review deid deliveries recipients verify plan key assess anonymize clean-text \
+         reidentify pacs",
     ),
     Group::new("Data sharing", "数据共享", "dataset contract request project release omop vault"),
     Group::new("Patients", "患者", "patient consent care vitals"),

@@ -37,5 +37,9 @@ fn without_a_named_study_a_second_recipient_is_refused() {
     assert_eq!(deliver("a", "River University").code, Some(0));
     assert_eq!(deliver("b", "river  university.").code, Some(0));
     let refusal = deliver("c", "Harbour Insurance");
-    assert!(refusal.stderr.contains("--study") && !home.path("c").exists(), "{}", refusal.all());
+    assert!(
+        refusal.stderr.contains("a study of its own") && !home.path("c").exists(),
+        "{}",
+        refusal.all()
+    );
 }

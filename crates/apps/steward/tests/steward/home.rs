@@ -72,6 +72,8 @@ action = "shift-date"
 /// A temporary folder in which the command runs.
 pub struct Home {
     pub folder: TempDir,
+    /// What the program keeps for the user.
+    pub state: TempDir,
 }
 
 /// The exit code and the output of a run.
@@ -82,9 +84,13 @@ pub struct Said {
 }
 
 impl Home {
+    pub fn empty() -> Home {
+        Home { folder: tempfile::tempdir().unwrap(), state: tempfile::tempdir().unwrap() }
+    }
+
     /// An empty folder with a key, `k.key`, and [`PLAN`] as `plan.toml`.
     pub fn new() -> Home {
-        let home = Home { folder: tempfile::tempdir().unwrap() };
+        let home = Home::empty();
         home.write_key("k.key");
         home.write("plan.toml", PLAN);
         home
@@ -127,6 +133,7 @@ impl Home {
     pub fn command(&self, args: &[&str]) -> Command {
         let mut command = Command::new(crate::PROGRAM);
         command.args(args).args(["--lang", "en"]).current_dir(self.folder.path());
+        command.env("XDG_STATE_HOME", self.state.path()).env("LOCALAPPDATA", self.state.path());
         command
     }
 
@@ -151,6 +158,18 @@ impl Home {
     pub fn confirm(&self, inputs: &[&str], dictionary: &str) {
         let answers = ["--by", "Lin", "--set", "unanswered=keep", "--confirm", "all"];
         self.ok(&[&["review"], inputs, &["--schema", dictionary], &answers].concat());
+    }
+
+    /// Copies a file or a folder, in place of whatever has the name `to`.
+    pub fn copy(&self, from: &str, to: &str) {
+        if self.path(from).is_file() {
+            return self.write(to, self.read(from));
+        }
+        let _ = std::fs::remove_dir_all(self.path(to));
+        std::fs::create_dir(self.path(to)).unwrap();
+        for name in names(&self.path(from)) {
+            self.copy(&format!("{from}/{name}"), &format!("{to}/{name}"));
+        }
     }
 
     /// The names of all entries in the folder, sorted.

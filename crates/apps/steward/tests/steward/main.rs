@@ -25,6 +25,7 @@ mod plans;
 mod population;
 mod privacy;
 mod program;
+mod recipients;
 mod recoding;
 mod refusal_model;
 mod reports;

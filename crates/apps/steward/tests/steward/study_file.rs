@@ -173,7 +173,16 @@ fn every_offered_way_out_gives_a_release() {
             if way.starts_with("take") { format!("{quoted}=omit") } else { quoted.into() };
         let changes = changes.replace(" = ", "=").replace(", ", ",").replace('"', "");
         let name = format!("way-{number}");
-        home.ok(&["deid", "heart.toml", "--study", &name, "--need", &changes]);
+        home.ok(&[
+            "deid",
+            "heart.toml",
+            "--study",
+            &name,
+            "--recipient-name",
+            &name,
+            "--need",
+            &changes,
+        ]);
     }
 }
 

@@ -223,15 +223,6 @@ impl Handover {
     pub fn new(recipient: Option<String>, purpose: Option<String>) -> Handover {
         Handover { recipient, purpose }
     }
-
-    /// Whether two names of a recipient differ only in case, spaces and punctuation.
-    pub fn is_same_recipient(one: &str, other: &str) -> bool {
-        let [one, other] = [one, other].map(|name| {
-            let letters = crate::cell::text(name).to_lowercase();
-            letters.replace(|letter: char| !letter.is_alphanumeric(), "")
-        });
-        one == other
-    }
 }
 
 /// Where the record of a study's choices is kept.

@@ -26,6 +26,10 @@ pub struct FrozenLabels {
     /// By patient and column: the age that the label stands for, and its released day.
     #[borsh(skip)]
     pub(crate) age_origins: BTreeMap<(u64, u32), [i32; 2]>,
+    /// The sorted keys of the newcomers who must wait in this run, because another study has
+    /// labelled them.
+    #[borsh(skip)]
+    pub(crate) held_back: Vec<u64>,
 }
 
 /// Frozen labels that are cheap to clone.

@@ -10,11 +10,13 @@
 //! | `labels` | the frozen labels of everybody who was ever delivered |
 //! | `shown` | the same as a release shows it, to rebuild a register |
 //! | `memory`, `spellings` | what an increment does not repeat; the categories of each trait |
+//! | `overlap` | compares the labels of two studies of one recipient |
 //! | `new_keys` | moves patients whose keys have changed |
 
 mod labels;
 mod memory;
 mod new_keys;
+mod overlap;
 pub mod roll;
 mod shown;
 mod spellings;

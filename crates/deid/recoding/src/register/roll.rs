@@ -92,6 +92,11 @@ impl Roll {
         self.0.binary_search_by_key(&patient, |(other, _)| *other).is_ok()
     }
 
+    /// The key under which a roll knows the patient with this fingerprint.
+    pub fn key(fingerprint: u64) -> u64 {
+        patient_key(fingerprint)
+    }
+
     /// The patient with this fingerprint, as the roll knows them.
     pub fn find(&self, fingerprint: u64) -> Option<u64> {
         Some(patient_key(fingerprint)).filter(|patient| self.contains(*patient))

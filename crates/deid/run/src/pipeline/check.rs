@@ -79,6 +79,7 @@ impl<'a> Check<'a> {
         let mut measurement = release.measurement.clone();
         let figures = (&mut measurement, earlier.as_mut());
         let empties_too_late = release.succession.risk_with_earlier_columns.is_some();
+        let borrowed_labels = release.succession.borrowed_labels();
         let doubt = medveil_intake::layouts::hidden::absence_in_doubt(&schema.sources.files);
         let delivered =
             release.succession.finish(request, figures, (folder, &files), doubt, schema.job)?;
@@ -109,7 +110,7 @@ impl<'a> Check<'a> {
             explain_excess(schema, &telling, &mut report);
         }
         request.study.unmet_needs().set(Impasse { conflicts, ways: Vec::new() });
-        let mut report = refuse_if_breached(report, &measurement)?;
+        let mut report = refuse_if_breached(report, borrowed_labels, &measurement)?;
         add_breach(&mut report, stated);
         withdraw_unproven(schema, is_proven, &mut report, &mut assessments);
         Ok(Check {
@@ -355,7 +356,12 @@ fn withdraw_acceptance(report: &mut Report) {
     }
 }
 
-fn refuse_if_breached(report: Report, measurement: &Measurement) -> Result<Report, DatasetError> {
+/// `cause` is a further reason for any refusal.
+fn refuse_if_breached(
+    report: Report,
+    cause: Option<Message>,
+    measurement: &Measurement,
+) -> Result<Report, DatasetError> {
     let of_files = report.files.iter().flat_map(|file| {
         file.reasons.iter().map(|reason| Message::from(reason.clone()).located(&file.path))
     });
@@ -364,6 +370,6 @@ fn refuse_if_breached(report: Report, measurement: &Measurement) -> Result<Repor
     if reasons.is_empty() {
         Ok(report)
     } else {
-        Err(DatasetError::refused(reasons, report, measurement))
+        Err(DatasetError::refused(reasons.into_iter().chain(cause).collect(), report, measurement))
     }
 }

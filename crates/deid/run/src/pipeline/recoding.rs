@@ -105,7 +105,7 @@ impl<'a> Recoding<'a> {
         self.observe_formats(&mut tables, rehearse)?;
         let schema = self.bound.schema;
         self.succession
-            .observe(&tables, schema.request().plan)
+            .observe(&tables, &schema.request())
             .map_err(|error| fault_of_all(&schema.sources.files, error))?;
         self.succession.end_observing(&mut self.bound.tables.shared, &self.rows)?;
         let mut local = self.tighten(Recoder::new(tables), rehearse)?;

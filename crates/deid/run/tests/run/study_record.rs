@@ -116,6 +116,9 @@ impl Hospital {
 
     pub(crate) fn forget(&self) {
         fs::remove_dir_all(self.path("key.studies")).unwrap();
+        // As for a study that began before there were records, the key has counted nothing.
+        let key = fs::read_to_string(self.path("key")).unwrap();
+        fs::write(self.path("key"), key.split("disclosures").next().unwrap()).unwrap();
     }
 }
 

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::digits::DigitFormat;
-use super::file::hex;
+use super::folder::hex;
 use super::matching::plain;
 
 /// The key for [`ReleaseChoices::digits`], in the first file's part of a receipt's `utility`.

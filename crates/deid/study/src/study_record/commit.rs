@@ -5,18 +5,19 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 
 use medveil_deid_core::delivery::{Exports, Sealed};
+use medveil_deid_core::study::MasterKey;
 use medveil_errors::{Message, io_error, message};
 use medveil_intake::error::DatasetError;
 use medveil_intake::side_file::SideFile;
 use medveil_intake::stage::Stage;
-use medveil_intake::{commit, temporary};
 use serde::{Deserialize, Serialize};
 
 use super::choices::ReleaseChoices;
 use super::file::{RecordFile, read_key};
 use super::history::{Delivery, StoredDelivery};
-use super::killed_delivery;
 use super::record::StoredRecord;
+use super::{held, killed_delivery};
+use crate::recipients::{Accounts, Disclosure};
 
 /// All that a release adds to its record.
 #[derive(Serialize, Deserialize)]
@@ -37,6 +38,14 @@ pub(super) struct RecordUpdate {
     /// The record's last release when the run began.
     pub(super) after: Option<String>,
     pub(super) replaces: bool,
+    /// The latest deliveries of the recipient's other studies when the run began.
+    #[serde(default)]
+    pub(super) beside: Vec<String>,
+    #[serde(default)]
+    pub(super) covers_other_studies: bool,
+    /// The releases that `--earlier` names and that have left, for accounts that have lost them.
+    #[serde(default)]
+    pub(super) recovered: Vec<Disclosure>,
 }
 
 impl RecordUpdate {
@@ -49,9 +58,9 @@ impl RecordUpdate {
     /// the same step. Returns the record before.
     pub(super) fn commit(
         &self,
-        file: &RecordFile,
+        (file, key): (&RecordFile, &MasterKey),
         stage: Option<Stage>,
-        beside: Vec<SideFile>,
+        mut beside: Vec<SideFile>,
     ) -> Result<StoredRecord, DatasetError> {
         let _lock = file.lock().map_err(|error| file.error(error))?;
         let mut before = settle(file)
@@ -70,10 +79,55 @@ impl RecordUpdate {
         }
         before.add_earlier(&self.earlier);
         let after = self.added_to(before.clone(), is_next);
+        let mut accounts = None;
+        if !self.entry.delivery.draft {
+            let stored = accounts.insert(Accounts::read(file.home().clone(), key.clone())?);
+            self.enter(stored, &before).map_err(|reason| file.error(io_error(reason)))?;
+            let last = after.history.entries.last().unwrap_or(&self.entry);
+            let entry = held::disclosure(
+                &self.study,
+                self.recipient.clone(),
+                &last.delivery,
+                self.covers_other_studies,
+            );
+            match self.after.as_ref().filter(|_| is_next && self.replaces) {
+                Some(replaced) => stored.replace(replaced, entry),
+                None => stored.add(entry),
+            }
+            beside.push(stored.side_file()?);
+        }
         let written = self.write(file, &after, stage, beside);
+        accounts.iter().filter(|_| written.is_ok()).for_each(Accounts::witness);
         let current = if written.is_ok() { &after } else { &before };
         file.keep_registers(&current.history.registers());
         written.inspect_err(|_| file.remove_empty_folders()).map(|()| before)
+    }
+
+    /// Adds the recovered releases to the accounts, and refuses a delivery that was not judged with
+    /// all that its recipient has. `record` is the study's before it.
+    pub(super) fn enter(
+        &self,
+        accounts: &mut Accounts,
+        record: &StoredRecord,
+    ) -> Result<(), Message> {
+        held::check_record(accounts, &self.study, record)?;
+        // A release that a repetition has replaced is not missing.
+        let is_complete =
+            accounts.missing() == 0 && accounts.deliveries(&self.study).next().is_some();
+        self.recovered
+            .iter()
+            .filter(|_| !is_complete)
+            .for_each(|entry| accounts.add(entry.clone()));
+        accounts.check_complete()?;
+
+        let recipient = self.recipient.as_deref();
+        recipient.map(|name| accounts.check_study(&self.study, name)).transpose()?;
+        let others = accounts.latest_releases(recipient, &self.study);
+        if others.iter().map(|entry| &entry.id).eq(&self.beside) {
+            Ok(())
+        } else {
+            Err(overtaken())
+        }
     }
 
     fn write(
@@ -128,24 +182,24 @@ pub fn deliver_trial(
     trial: &Path,
     papers: Vec<SideFile>,
 ) -> Result<(), DatasetError> {
-    let (addition, file) = open_trial(key_file, trial)?;
+    let (addition, file, key) = open_trial(key_file, trial)?;
     // The trial has warned that the record is read-only, and has no labels to lose.
     if !addition.entry.follows.has_labels && !addition.changes_withdrawals() && file.lock().is_err()
     {
         return Ok(SideFile::publish(&papers)?);
     }
-    addition.commit(&file, None, papers).map(drop)
+    addition.commit((&file, &key), None, papers).map(drop)
 }
 
 /// The delivery that [`deliver_trial`] would record.
 pub fn trial_delivery(key_file: &Path, trial: &Path) -> Option<Delivery> {
-    open_trial(key_file, trial).ok().map(|(addition, file)| addition.entry.open(file.study()))
+    open_trial(key_file, trial).ok().map(|(addition, file, _)| addition.entry.open(file.study()))
 }
 
 /// Finishes or undoes the step of a run that was killed.
 pub(super) fn recover(file: &RecordFile) -> io::Result<()> {
-    if !killed_delivery::exists(file) && temporary::folders_in(file.folder()).next().is_none() {
-        return Ok(());
+    if !killed_delivery::exists(file) {
+        return file.home().recover();
     }
     let _lock = file.lock()?;
     settle(file)
@@ -154,18 +208,22 @@ pub(super) fn recover(file: &RecordFile) -> io::Result<()> {
 pub(super) fn overtaken() -> Message {
     message!(
         "study.busy",
-        "another run has made a delivery of this study meanwhile; run again, so that this one \
+        "another run has made a delivery to this recipient meanwhile; run again, so that this one \
          follows it",
-        "其间另一次运行已生成本研究的交付；请重新运行，以便本次交付与其衔接"
+        "其间另一次运行已向该接收方交付；请重新运行，以便本次交付与其衔接"
     )
 }
 
-fn open_trial(key_file: &Path, trial: &Path) -> Result<(RecordUpdate, RecordFile), DatasetError> {
+fn open_trial(
+    key_file: &Path,
+    trial: &Path,
+) -> Result<(RecordUpdate, RecordFile, MasterKey), DatasetError> {
     let failed =
         |path: &Path, error| DatasetError::File { file: path.display().to_string(), error };
     let addition = RecordUpdate::read(trial).map_err(|error| failed(trial, error))?;
-    let file = RecordFile::new(key_file, &read_key(key_file)?, &addition.study);
-    Ok((addition, file.ok_or_else(|| failed(key_file, ErrorKind::NotFound.into()))?))
+    let key = read_key(key_file)?;
+    let file = RecordFile::new(key_file, &key, &addition.study);
+    Ok((addition, file.ok_or_else(|| failed(key_file, ErrorKind::NotFound.into()))?, key))
 }
 
 /// The caller holds the lock, so no commit that it finds is still running.
@@ -173,7 +231,5 @@ pub(super) fn settle(file: &RecordFile) -> io::Result<()> {
     if killed_delivery::exists(file) {
         killed_delivery::settle(file)?;
     }
-    temporary::remove_stale(file.folder());
-    // A record whose commit cannot be settled must not be followed.
-    temporary::folders_in(file.folder()).try_for_each(|folder| commit::settle(&folder).map(drop))
+    file.home().settle()
 }

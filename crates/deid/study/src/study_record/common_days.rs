@@ -12,7 +12,7 @@ use medveil_deid_core::extract::Recalled;
 use medveil_deid_core::study::{Prf, Study};
 use medveil_schema::{Column, Index, Indexer, Schema, ValueType};
 
-use super::file::hex;
+use super::folder::hex;
 use super::matching::{TableMatches, plain};
 use super::record::StoredRecord;
 

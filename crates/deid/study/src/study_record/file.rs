@@ -1,7 +1,7 @@
-//! The file of a study's record. The records of `hospital.key` are in `hospital.key.studies`.
+//! The file of a study's record.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -13,16 +13,17 @@ use medveil_errors::{io_error, phrase};
 use medveil_intake::commit::write_synced;
 use medveil_intake::error::DatasetError;
 use medveil_intake::key_file;
-use medveil_intake::secret_files::RECORDS_SUFFIX;
 use medveil_platform::sharing;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use super::folder::{LOCK, RecordFolder, hex};
 use super::migration;
 use super::record::StoredRecord;
 
 pub(super) struct RecordFile {
+    home: RecordFolder,
     path: PathBuf,
     study: Study,
     key_commitment: String,
@@ -49,8 +50,10 @@ impl RecordFile {
         let is_safe = |letter: &char| letter.is_alphanumeric() || *letter == '-';
         let readable: String = study.chars().filter(is_safe).take(40).collect();
         let name = format!("{readable}_{}.json", hex(&Sha256::digest(study)[..8]));
+        let home = RecordFolder::new(key_path)?;
         Some(RecordFile {
-            path: folder_of(key_path)?.join(name),
+            path: home.path().join(name),
+            home,
             study: Study::new(key, study, Suite::International, None),
             key_commitment: hex(&key.commitment()),
         })
@@ -58,7 +61,7 @@ impl RecordFile {
 
     /// The studies that the files beside a key name.
     pub(super) fn studies(key_path: &Path) -> BTreeSet<String> {
-        let entries = folder_of(key_path).and_then(|folder| folder.read_dir().ok());
+        let entries = RecordFolder::new(key_path).and_then(|folder| folder.path().read_dir().ok());
         let paths = entries.into_iter().flatten().flatten().map(|entry| entry.path());
         let is_record = |path: &PathBuf| {
             path.is_file() && path.extension().is_some_and(|it| it == "json" || it == "next")
@@ -165,8 +168,7 @@ impl RecordFile {
     /// Lets runs that end together record their choices one after the other. It locks the key file,
     /// so that a run that fails later has created nothing.
     pub(super) fn wait_for_turn(&self) -> Result<Option<File>, Busy> {
-        let key = self.path.parent().map(|folder| folder.with_extension(""));
-        let Some(key) = key.and_then(|key| File::open(key).ok()) else { return Ok(None) };
+        let Ok(key) = File::open(self.home.key_file()) else { return Ok(None) };
         // The wait is bounded, because the other run may be writing to a pipe that waits for us.
         for _ in 0..500 {
             match sharing::try_lock(&key) {
@@ -177,18 +179,8 @@ impl RecordFile {
         Err(Busy)
     }
 
-    /// Without the lock, one of two simultaneous runs could undo the other's update.
     pub(super) fn lock(&self) -> io::Result<File> {
-        loop {
-            fs::create_dir_all(self.folder())?;
-            let mut options = OpenOptions::new();
-            let file =
-                options.read(true).append(true).create(true).open(self.folder().join(LOCK))?;
-            sharing::lock(&file)?;
-            if !is_removed(&file)? {
-                return Ok(file);
-            }
-        }
+        self.home.lock()
     }
 
     /// Fails if the record could not be written. It creates nothing, since the run may yet fail.
@@ -213,7 +205,11 @@ impl RecordFile {
 
     /// The folder of all records of the key.
     pub(super) fn folder(&self) -> &Path {
-        self.path.parent().unwrap_or(&self.path)
+        self.home.path()
+    }
+
+    pub(super) fn home(&self) -> &RecordFolder {
+        &self.home
     }
 
     /// The other key may return, and a damaged record may still be of use to its owner.
@@ -248,32 +244,10 @@ impl RecordFile {
     }
 }
 
-#[cfg(unix)]
-fn is_removed(file: &File) -> io::Result<bool> {
-    Ok(std::os::unix::fs::MetadataExt::nlink(&file.metadata()?) == 0)
-}
-
-#[cfg(not(unix))]
-fn is_removed(file: &File) -> io::Result<bool> {
-    file.metadata().map(|_| false)
-}
-
-/// All links to one key share its records.
-fn folder_of(key_path: &Path) -> Option<PathBuf> {
-    let mut folder = key_path.canonicalize().ok().filter(|path| path.is_file())?.into_os_string();
-    folder.push(RECORDS_SUFFIX);
-    Some(folder.into())
-}
-
 fn read_json(path: &Path) -> Option<Value> {
     serde_json::from_str(&input::decode(&fs::read(path).ok()?).ok()?).ok()
 }
 
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-const LOCK: &str = "lock";
 const FORMAT: &str = "medveil-study-v";
 const VERSION: u32 = 4;
 

@@ -11,7 +11,7 @@ use medveil_intake::error::DatasetError;
 use medveil_intake::request::Request;
 use medveil_recoding::LocalRecoding;
 
-use super::file::hex;
+use super::folder::hex;
 use super::pipeline::Pipeline;
 use super::record::StoredRecord;
 use super::register::{is_authentic, neighbours};

@@ -8,7 +8,8 @@
 //! | module | job |
 //! |---|---|
 //! | `choices` | what one release has chosen, read from its receipt |
-//! | `record`, `file` | the choices of all releases, and their file beside the key |
+//! | `record`, `file`, `folder` | the choices of all releases, and their place beside the key |
+//! | `held` | what the accounts of recipients need of the records |
 //! | `history`, `notices` | the deliveries, and what the steward is told of each |
 //! | `loading`, `new_delivery` | read the record; describe a run for its history |
 //! | `register` | finds the register of patients and labels that a run follows |
@@ -28,6 +29,8 @@ mod common_days;
 mod differences;
 mod digits;
 mod file;
+pub(crate) mod folder;
+pub(crate) mod held;
 mod history;
 mod killed_delivery;
 mod last_release;
@@ -72,7 +75,9 @@ use self::loading::stored_record;
 use self::record::StoredRecord;
 use self::register::{StartingState, is_authentic};
 use self::schema::{FollowedChoices, RecordFollower};
+use crate::recipients::Accounts;
 use crate::succession::earlier::read_receipt;
+use crate::succession::stop;
 
 pub use self::commit::{deliver_trial, trial_delivery};
 pub use self::common_days::{EarlierDays, finish_for_check};
@@ -84,6 +89,8 @@ pub use self::register::for_check;
 pub struct StudyRecord {
     /// `None` if the key is not in a file.
     file: Option<RecordFile>,
+    /// Those of all recipients of the key, as the run has found them.
+    accounts: Option<Accounts>,
     /// The choices of the releases that `--earlier` names.
     earlier: Vec<ReleaseChoices>,
     /// The stored record, with `earlier` added.
@@ -121,13 +128,21 @@ impl StudyRecord {
             None => (StoredRecord::default(), None),
         };
         record.add_earlier(&earlier);
+        let accounts = file.as_ref().map(|file| Accounts::read(file.home().clone(), key.clone()));
+        let accounts = accounts.transpose()?;
         let (given, kept) = (study.handover(), &record.history);
-        terms::check_recipient(request, kept)?;
-        let recipient = given.recipient.or_else(|| kept.recipient.clone());
+        let mut recipient = given.recipient.filter(|name| !name.trim().is_empty());
+        if let Some(accounts) = &accounts {
+            let checked = recipient.as_ref().map(|name| accounts.check_study(study.id(), name));
+            checked.transpose().map_err(|reason| stop(request, reason))?;
+            recipient = recipient.or_else(|| accounts.recipient_of(study.id()).map(str::to_owned));
+        }
+        let recipient = recipient.or_else(|| kept.recipient.clone());
         study
             .set_handover(Handover::new(recipient, given.purpose.or_else(|| kept.purpose.clone())));
         Ok(Some(StudyRecord {
             file,
+            accounts,
             earlier,
             record,
             warning,
@@ -204,6 +219,14 @@ impl StudyRecord {
         if !followed.common_days.is_empty() {
             utility[first][COMMON_DAYS] = json!(followed.common_days);
         }
+    }
+
+    /// The ids of the latest deliveries of the recipient's other studies.
+    fn other_releases(&self, request: &Request<'_>) -> Vec<String> {
+        let (study, recipient) = (request.study.id(), request.study.handover().recipient);
+        let latest =
+            self.accounts.iter().flat_map(|all| all.latest_releases(recipient.as_deref(), study));
+        latest.map(|entry| entry.id.clone()).collect()
     }
 
     fn entry(&self, request: &Request<'_>, outcome: &RunOutcome) -> StoredDelivery {

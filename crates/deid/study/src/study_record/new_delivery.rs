@@ -6,7 +6,7 @@ use medveil_deid_core::delivery::Sealed;
 use medveil_intake::request::{Released, Request, RunOutcome};
 use medveil_schema::{header_key, table_name};
 
-use super::file::hex;
+use super::folder::hex;
 use super::history::{Delivery, RegisterId, StoredDelivery, StoredHistory};
 use super::register::{StartingState, exclusion};
 

@@ -55,7 +55,7 @@ pub(super) fn warnings(
     request: &Request<'_>,
 ) -> Vec<Message> {
     let (entry, replaced) = (&addition.entry, history.entries.last().filter(|_| addition.replaces));
-    let (delivered, number) = (outcome.delivered.as_ref(), entry.delivery.number);
+    let delivered = outcome.delivered.as_ref();
     let counts = outcome.delivery_counts().unwrap_or_default();
     let mut all = Vec::new();
     if recodes(request.plan) && replaced.is_some_and(|draft| !entry.repeats(draft)) {
@@ -65,14 +65,7 @@ pub(super) fn warnings(
             "本次发布取代了同一批导出数据的草稿，两者的标签可能不同；不得将两者都交给接收方"
         ));
     }
-    // Runs without `--study` share the plan's name, however unrelated their data are.
-    let is_unrelated = !is_named(request) && counts.patients > 0 && counts.added == counts.patients;
-    let repetitions = history.entries.iter().filter(|other| {
-        other.delivery.number < number
-            && (&other.input_root, &other.plan_sha256) == (&entry.input_root, &entry.plan_sha256)
-    });
-    let is_covered = request.earlier.len().max(repetitions.count()) + 1 >= number as usize;
-    if recodes(request.plan) && counts.labels != Labels::Frozen && !is_covered && !is_unrelated {
+    if has_unmeasured_labels(entry, history, request) {
         all.push(phrase!(
             "the study's deliveries may give a patient different labels, so together they can \
              break k, and the stated risk holds for this one alone; --earlier measures them \
@@ -95,6 +88,23 @@ pub(super) fn warnings(
         all.extend(delivered.warnings.iter().cloned().map(Message::from));
     }
     all
+}
+
+/// Whether a delivery may show other labels than the earlier ones, and was not measured with them.
+pub(super) fn has_unmeasured_labels(
+    entry: &StoredDelivery,
+    history: &StoredHistory,
+    request: &Request<'_>,
+) -> bool {
+    let (number, counts) = (entry.delivery.number, entry.delivery.counts.unwrap_or_default());
+    // Runs without `--study` share the plan's name, however unrelated their data are.
+    let is_unrelated = !is_named(request) && counts.patients > 0 && counts.added == counts.patients;
+    let repetitions = history.entries.iter().filter(|other| {
+        other.delivery.number < number
+            && (&other.input_root, &other.plan_sha256) == (&entry.input_root, &entry.plan_sha256)
+    });
+    let is_covered = request.earlier.len().max(repetitions.count()) + 1 >= number as usize;
+    recodes(request.plan) && counts.labels != Labels::Frozen && !is_covered && !is_unrelated
 }
 
 fn about_patients(

@@ -1,24 +1,28 @@
 //! Decides what a staged release adds to the study's record, and publishes both.
 
 use medveil_deid_core::delivery::{Labels, Sealed};
-use medveil_deid_core::study::Handover;
-use medveil_errors::{Message, phrase};
+use medveil_deid_core::study::{Handover, MasterKey};
+use medveil_errors::{Message, message, phrase};
 use medveil_intake::error::DatasetError;
 use medveil_intake::request::{Request, RunOutcome};
 use medveil_intake::side_file::SideFile;
 use medveil_intake::stage::Stage;
+use medveil_recoding::LocalRecoding;
 use medveil_report::Warning;
 use serde_json::json;
 
 use super::commit::RecordUpdate;
 use super::file::{RecordFile, RecordState};
+use super::history::StoredDelivery;
 use super::register::exclusion;
-use super::{StudyRecord, differences, notices};
+use super::{StudyRecord, differences, held, notices};
+use crate::recipients::Accounts;
 use crate::succession::is_named;
 
 /// A delivery that enters its study's record when it is published.
 pub struct Recording<'a> {
     file: &'a RecordFile,
+    key: MasterKey,
     addition: RecordUpdate,
     /// The differences from earlier releases that have been reported to the steward.
     reported: Vec<Message>,
@@ -27,7 +31,7 @@ pub struct Recording<'a> {
 impl Recording<'_> {
     /// Puts the release in place and records it.
     pub fn publish(self, stage: Stage, outcome: &mut RunOutcome) -> Result<(), DatasetError> {
-        let before = self.addition.commit(self.file, Some(stage), Vec::new())?;
+        let before = self.addition.commit((self.file, &self.key), Some(stage), Vec::new())?;
 
         // A run that could not wait for its turn may have been overtaken.
         let mut more = differences::find(&before, &self.addition.choices);
@@ -47,6 +51,12 @@ impl StudyRecord {
     ) -> Result<Option<Recording<'_>>, DatasetError> {
         let addition = self.addition(request, outcome);
         let RecordUpdate { choices, entry, .. } = &addition;
+        // A draft does not leave.
+        if let Some(mut accounts) = self.accounts.clone().filter(|_| !entry.delivery.draft) {
+            let entered = addition.enter(&mut accounts, &self.record);
+            let entered = entered.and_then(|()| self.check_labels(&accounts, entry, request));
+            entered.map_err(|reason| crate::succession::stop(request, reason))?;
+        }
         let is_frozen = outcome.delivery_counts().is_some_and(|own| own.labels == Labels::Frozen);
         let mut notices = Vec::from_iter(self.warning.clone());
         notices.extend(notices::warnings(&addition, outcome, &self.record.history, request));
@@ -87,7 +97,35 @@ impl StudyRecord {
         warn(outcome, Warning::STUDY_DIFFERS, found);
         warn(outcome, Warning::STUDY_RECORD, notices);
         warn(outcome, Warning::STUDY_FOLLOWED, notes);
-        Ok(file.map(|file| Recording { file, addition, reported }))
+        Ok(file.map(|file| Recording { file, key: request.key.clone(), addition, reported }))
+    }
+
+    /// Refuses to recode patients afresh whom the recipient still holds, unless `--earlier` has
+    /// measured all that it holds.
+    fn check_labels(
+        &self,
+        accounts: &Accounts,
+        entry: &StoredDelivery,
+        request: &Request<'_>,
+    ) -> Result<(), Message> {
+        let held = accounts.deliveries(request.study.id()).filter(|own| !own.is_destroyed).count();
+        let has_returning = entry.delivery.counts.is_some_and(|own| own.patients > own.added);
+        if !is_named(request)
+            || !has_returning
+            || held <= request.earlier.len()
+            || LocalRecoding::frozen_class_size(request.plan).is_some()
+            || !notices::has_unmeasured_labels(entry, &self.record.history, request)
+        {
+            return Ok(());
+        }
+        Err(message!(
+            "study.recipient",
+            "its plan cannot keep the labels of earlier deliveries, so together they could break \
+             k; measure them together with --earlier, or have them destroyed and record that with \
+             `medveil recipients --destroyed`",
+            "该方案无法沿用此前交付的标签，历次交付合在一起可能不再满足 k；请用 --earlier \
+             一并度量，或要求销毁此前的交付，并用 `medveil recipients --destroyed` 登记"
+        ))
     }
 
     /// A trial leaves its addition in its own file, which replaces only that of another trial.
@@ -147,6 +185,12 @@ impl StudyRecord {
             study: request.study.id().to_owned(),
             earlier: self.earlier.clone(),
             choices: self.choices(request, &outcome.released.receipt),
+            beside: self.other_releases(request),
+            covers_other_studies: outcome
+                .delivered
+                .as_ref()
+                .is_some_and(|own| own.covers_other_studies),
+            recovered: held::recovered(request, recipient.as_ref()),
             recipient,
             purpose,
             exports: self.start.exports.filter(|stated| Some(*stated) != history.exports),

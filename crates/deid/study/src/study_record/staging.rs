@@ -12,7 +12,8 @@ use medveil_intake::request::{Request, RunOutcome};
 use medveil_intake::source::Sources;
 use medveil_intake::stage::Stage;
 
-use super::file::{Busy, hex};
+use super::file::Busy;
+use super::folder::hex;
 use super::history::StoredDelivery;
 use super::pipeline::Pipeline;
 use super::register::StartingState;
@@ -42,7 +43,11 @@ impl StudyRecord {
         let has_labels = outcome.delivered.as_ref().is_some_and(|own| own.has_labels);
         self.turn = self.wait_for_turn(request, has_labels, job)?;
         let latest = StudyRecord::open(request).ok().flatten();
-        if let Some(latest) = latest.filter(|latest| latest.record != self.record) {
+        let has_changed = |latest: &StudyRecord| {
+            latest.record != self.record
+                || latest.other_releases(request) != self.other_releases(request)
+        };
+        if let Some(latest) = latest.filter(has_changed) {
             if can_repeat {
                 *self =
                     StudyRecord { turn: self.turn.take(), adopted: self.adopted.take(), ..latest };

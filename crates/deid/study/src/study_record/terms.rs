@@ -5,7 +5,6 @@ use std::io;
 use std::path::PathBuf;
 
 use medveil_deid_core::delivery::{DeliveryTerms, Sealed};
-use medveil_deid_core::study::Handover;
 use medveil_errors::{message, phrase};
 use medveil_intake::error::DatasetError;
 use medveil_intake::request::Request;
@@ -14,29 +13,8 @@ use medveil_persons::register::{Register, Withdrawals};
 use super::file::RecordFile;
 use super::history::StoredHistory;
 use super::register::excludes;
-use super::{StudyRecord, commit, receipts};
+use super::{StudyRecord, commit, held, receipts};
 use crate::succession::{is_named, is_trial, lost_register, stop};
-
-/// Runs without `--study` share their pseudonyms, so two recipients could join what they get.
-pub(super) fn check_recipient(
-    request: &Request<'_>,
-    history: &StoredHistory,
-) -> Result<(), DatasetError> {
-    let given = request.study.handover().recipient;
-    let Some((now, before)) = given.as_ref().zip(history.recipient.as_ref()) else { return Ok(()) };
-    let has_delivered = history.entries.iter().any(|entry| !entry.delivery.draft);
-    if is_named(request) || !has_delivered || Handover::is_same_recipient(before, now) {
-        return Ok(());
-    }
-    let before = before.escape_debug().to_string();
-    let reason = message!(
-        "needs.changed",
-        "its deliveries went to `{before}`, and another recipient would get the same pseudonyms; \
-         give each recipient a --study of its own",
-        "此前交付给 `{before}`，另一接收方将得到相同的假名；请用 --study 为每个接收方另取研究名称"
-    );
-    Err(stop(request, reason))
-}
 
 impl StudyRecord {
     /// The terms of a run on an export of this size. Their register is reset to the stored one.
@@ -51,7 +29,17 @@ impl StudyRecord {
         }
         let occasion = if given.occasion == 0 { input_bytes } else { given.occasion };
         self.occasion = Some(occasion);
+        let (study, recipient) = (request.study.id(), request.study.handover().recipient);
+        let (mut other_studies, mut is_first) = (Vec::new(), false);
+        if let Some(accounts) = &self.accounts {
+            let latest = accounts.latest_releases(recipient.as_deref(), study);
+            other_studies = held::studies(accounts, request.key, latest)
+                .map_err(|reason| stop(request, reason))?;
+            is_first = self.earlier.is_empty() && accounts.deliveries(study).next().is_none();
+        }
         Ok(DeliveryTerms {
+            other_studies: other_studies.into(),
+            is_first,
             exports: given.exports.or(history.exports),
             // Runs without `--study` share one record, however unrelated their data are.
             is_kept: is_named(request),

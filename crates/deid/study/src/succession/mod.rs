@@ -7,6 +7,7 @@ pub(crate) mod earlier;
 pub(crate) mod earlier_columns;
 mod emptied;
 mod messages;
+pub(crate) mod other_studies;
 pub mod records;
 mod turnover;
 
@@ -37,6 +38,7 @@ use medveil_table::SharedFacts;
 
 use self::earlier_columns::add_earlier_columns;
 use self::messages::{emptied_too_late, nobody_found, outdated, raised_k, refined, restarted};
+use self::other_studies::OtherStudies;
 use self::turnover::{Turnover, is_complete};
 use crate::flattened::FlatRecords;
 use crate::needs::changes;
@@ -62,6 +64,7 @@ pub struct Succession {
     has_compared_categories: bool,
     kept_columns: BTreeSet<String>,
     emptied: BTreeSet<EmptiedColumn>,
+    others: OtherStudies,
     /// If the run empties columns that the recipient already has: the patients found with them.
     pub risk_with_earlier_columns: Option<Measurement>,
 }
@@ -77,6 +80,7 @@ impl Succession {
             recodes: recodes(request.plan),
             spellings: before.memory.spellings.clone(),
             before,
+            others: OtherStudies::new(request)?,
             ..Succession::default()
         };
         let change = changes::obstacle(&succession.before.memory.needs, request);
@@ -99,7 +103,8 @@ impl Succession {
     /// Whether the earlier labels may belong to quite other data. Runs without `--study` share the
     /// plan's name, and must not be stopped by each other.
     pub fn is_tentative(&self, request: &Request<'_>) -> bool {
-        !self.before.labels.is_empty() && !is_named(request) && request.earlier.is_empty()
+        let is_own = !self.before.labels.is_empty() && !self.others.is_borrowing();
+        is_own && !is_named(request) && request.earlier.is_empty()
     }
 
     /// Gives up such labels, unless a trial recoding has clearly found the same patients.
@@ -129,9 +134,15 @@ impl Succession {
         Ok(())
     }
 
-    /// Compares the export's categories with the study's, if the plan freezes them.
-    pub fn observe(&mut self, tables: &[Observations], plan: &Plan) -> Result<(), TableError> {
-        if self.is_delivery && LocalRecoding::frozen_class_size(plan).is_some() {
+    /// Compares the export's patients and categories with those that the recipient has, if the plan
+    /// freezes labels.
+    pub fn observe(
+        &mut self,
+        tables: &[Observations],
+        request: &Request<'_>,
+    ) -> Result<(), TableError> {
+        if self.is_delivery && LocalRecoding::frozen_class_size(request.plan).is_some() {
+            self.follow_other_studies(tables, request)?;
             self.compare_categories(&Observations::categories(tables)?);
         }
         Ok(())
@@ -297,6 +308,9 @@ impl Succession {
             labels: self.before.labels.clone(),
             ..Labelling::default()
         });
+        let delivered = (&self.roll, is_frozen.then_some(&*labelling.labels));
+        let (notices, covers_other_studies) =
+            self.others.check(delivered, self.recodes).map_err(|reason| stop(request, reason))?;
         let Turnover { mut counts, deletions, kept, mut warnings } = Turnover::new(
             request,
             &self.before,
@@ -330,6 +344,7 @@ impl Succession {
         }
         after.roll = after.roll.union(kept);
 
+        warnings.extend(notices);
         warnings.extend(self.has_restarted.then(restarted));
         warnings.extend(labelling.is_refined.then(refined));
         warnings.extend(messages::new_categories(&Vec::from_iter(self.categories.doubtful)));
@@ -340,6 +355,7 @@ impl Succession {
             register: Sealed::new(request.study, &after),
             has_labels: after.is_binding(),
             has_risk: !after.memory.is_empty(),
+            covers_other_studies,
             deletions,
             warnings: warnings.into_iter().map(Into::into).collect(),
         }))
@@ -399,6 +415,11 @@ impl Succession {
         self.before.deliveries
     }
 
+    /// The same, but at least one if the labels continue those of another study.
+    pub fn continued_deliveries(&self) -> u32 {
+        self.before.deliveries.max(self.others.is_borrowing().into())
+    }
+
     /// The number of patients whom the recipient already has.
     pub(crate) fn delivered_patients(&self) -> u64 {
         self.before.roll.patients().count() as u64
@@ -418,6 +439,9 @@ impl Succession {
 
     /// The reason why a recoding cannot be that of the next delivery.
     fn obstacle(&self, labelling: &Labelling, request: &Request<'_>) -> Option<Message> {
+        if let Some(reason) = self.others.obstacle(labelling, request.plan) {
+            return Some(reason);
+        }
         let Labelling { returning, unrecognised, newcomers, .. } = *labelling;
         let (waiting, k) = (labelling.waiting.len(), labelling.labels.class_size);
         let has_only_strangers = returning == 0 && (waiting > 0 || newcomers > 0);
