@@ -14,7 +14,7 @@ use medveil_ledger::{
     answer_rules::AnswerPlan,
     state::{
         contract::Contract,
-        job::{Job, JobEnd, JobFault, JobQuestion},
+        job::{Job, JobEnd, JobQuestion},
         request::{Request, RequestStatus},
     },
 };
@@ -161,6 +161,7 @@ async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
         p #progress data-poll=[is_open.then_some("reload")] { (state(look, job, &request.status)) }
         @if let Some(question) = question { (in_words(look, &question)) }
         (outcome)
+        @for advice in job.advice() { p { (look.text(&advice)) } }
         h2 { (look.say("Hospitals and rules", "参与医院与规则")) }
         (hospitals(look, &names, job))
         (rules)
@@ -249,11 +250,6 @@ fn hospitals(look: &Look, names: &Names, job: &Job) -> Html {
         let state = html! {
             (parts::mark(Tone::Bad, look.say("dropped out", "已退出")))
             span .reason { (words::job_fault(look, fault.name())) }
-            @if *fault == JobFault::BadMessage { span .reason { (look.say(
-                "If a hospital runs an earlier version of Medveil, upgrade it and submit the query \
-                 again.",
-                "若有医院仍在使用旧版 Medveil，请升级后重新提交查询。"
-            )) } }
         };
         vec![names.link(*hospital), state]
     });

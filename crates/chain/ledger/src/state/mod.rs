@@ -33,6 +33,7 @@ pub mod hosting;
 pub mod incident;
 pub mod issuer;
 pub mod job;
+mod job_advice;
 pub(crate) mod job_review;
 pub mod key;
 pub mod offer;

@@ -143,12 +143,9 @@ pub fn in_words(job: &Job, console: &Console) -> String {
         said += console
             .text(&format!("; without {hospital}: {why}"), &format!("；{hospital} 退出：{why}"));
     }
-    if job.dropped.values().any(|why| *why == JobFault::BadMessage) {
-        said += console.text(
-            "; if a hospital runs an earlier version of Medveil, upgrade it and submit the query \
-             again",
-            "；若有医院仍在使用旧版 Medveil，请升级后重新提交查询",
-        );
+    for advice in job.advice() {
+        said += console.text(". ", "。");
+        said += advice.in_language(console.language()).trim_end_matches(['.', '。']);
     }
     said
 }
