@@ -9,12 +9,13 @@ use sha2::{Digest, Sha256};
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
 use crate::inference::Inference;
-use crate::input::{Attrition, Preparation, Records};
+use crate::input::{Attrition, Preparation, Prepared, Records};
 use crate::joint::Joint;
 use crate::learning::{Convergence, Model};
 use crate::model_answer;
 use crate::noise::Noise;
 use crate::notes::Note;
+use crate::output::Reply;
 use crate::people::People;
 use crate::precision::CellPrecision;
 use crate::query::Query;
@@ -27,6 +28,7 @@ use crate::survival::Survival;
 use crate::table::{Figures, Table};
 use crate::table_one::{self, TableOne};
 use crate::told::Told;
+use crate::told::repetition::Basis;
 
 /// A checked answer.
 #[derive(Clone)]
@@ -61,6 +63,8 @@ pub struct Answer {
     pub(crate) analyses: Vec<Analysis>,
     /// In a study, the doubts about the first analysis. `doubts` has those about all.
     pub(crate) first_doubts: Vec<Doubt>,
+    /// What the record needs in order to repeat it.
+    pub(crate) basis: Option<Basis>,
 }
 
 /// The result of a question.
@@ -115,37 +119,61 @@ impl Answer {
         told: &Told,
     ) -> Result<Answer, JobError> {
         query.check()?;
-        let mut analyses = records.by_analysis(query)?.into_iter();
-        let (first, records) = analyses.next().expect("a query has an analysis");
-        let mut whole = Answer::from_records(&first, records, key, rules, told)?;
+        Answer::from_analyses(query, records.prepare_all(query, key)?, key, rules, told)
+    }
+
+    /// Like [`for_query`](Answer::for_query), unless the recipient has had an answer to this very
+    /// query, and too few of its patients have changed since.
+    ///
+    /// # Errors
+    /// As for [`new`](Answer::new), and a record that cannot be read.
+    pub fn or_earlier(
+        query: &Query,
+        records: Records,
+        key: &Prf,
+        rules: Rules,
+        told: &mut Told,
+    ) -> Result<Reply, JobError> {
+        query.check()?;
+        let analyses = records.prepare_all(query, key)?;
+        let tables = analyses.iter().map(Prepared::selecting);
+        let basis = Basis::new(query, tables, (rules, key), (&[], &told.review.released))?;
+        if let Some(output) = told.repeat(query, &basis)? {
+            return Ok(Reply::Repeated(Box::new(output)));
+        }
+        let answer = Answer::from_analyses(query, analyses, key, rules, told)?;
+        Ok(Reply::New(Box::new(Answer { basis: Some(basis), ..answer })))
+    }
+
+    fn from_analyses(
+        query: &Query,
+        analyses: Vec<Prepared>,
+        key: &Prf,
+        rules: Rules,
+        told: &Told,
+    ) -> Result<Answer, JobError> {
+        let answer = |own: &Prepared, told: &Told| {
+            Answer::from_prepared(&own.query, &own.tables, &own.preparation, key, rules, told)
+        };
+        let mut analyses = analyses.into_iter();
+        let mut whole = answer(&analyses.next().expect("a query has an analysis"), told)?;
         if query.analysis.is_empty() {
             return Ok(whole);
         }
 
         let mut told = told.clone();
         told.remember(&whole.people);
-        for (analysis, records) in analyses {
-            let outcome = match Answer::from_records(&analysis, records, key, rules, &told) {
+        for analysis in analyses {
+            let outcome = match answer(&analysis, &told) {
                 Ok(answer) => {
                     told.remember(&answer.people);
                     Ok(answer)
                 }
                 Err(error) => Err(study::refusal(error)?),
             };
-            whole.add_analysis(analysis.question, outcome);
+            whole.add_analysis(analysis.query.question, outcome);
         }
         Ok(Answer { question: hex::encode(query.digest()), ..whole })
-    }
-
-    fn from_records(
-        query: &Query,
-        records: Records,
-        key: &Prf,
-        rules: Rules,
-        told: &Told,
-    ) -> Result<Answer, JobError> {
-        let (tables, preparation) = records.prepare(query, key)?;
-        Answer::from_prepared(query, &tables, &preparation, key, rules, told)
     }
 
     fn from_prepared(
@@ -220,6 +248,7 @@ impl Answer {
             precision: Vec::new(),
             analyses: Vec::new(),
             first_doubts: Vec::new(),
+            basis: None,
         }
     }
 
@@ -266,9 +295,10 @@ impl Answer {
 
     fn own_csv(&self) -> String {
         match (&self.found, &self.inference) {
-            (Found::Table(table), _) => {
-                self.table_one.as_ref().map_or_else(|| table.to_csv(), TableOne::to_csv)
-            }
+            (Found::Table(table), _) => self
+                .table_one
+                .as_ref()
+                .map_or_else(|| table.to_csv(&self.precision), TableOne::to_csv),
             (Found::Learning(model), _) => model.to_csv(self.convergence),
             (Found::Survival(survival), Some(inference)) if !inference.has_model_section => {
                 inference.curve_csv(survival)

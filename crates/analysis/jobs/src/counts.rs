@@ -24,6 +24,7 @@ use crate::quantiles::{self, Ranked};
 use crate::question::{Group, Measure, Question};
 use crate::selection::{Seen, Selection};
 use crate::totals::{self, Key};
+use crate::version::CellVersions;
 
 /// The highest number of cells, totals included.
 const MOST_CELLS: usize = 4096;
@@ -93,6 +94,8 @@ pub(crate) struct Counts {
     pub(crate) places: Places,
     /// The marks of each measure. The combiner does not have them either.
     pub(crate) marks: Vec<Marks>,
+    /// The combiner has these only within the cell keys.
+    pub(crate) versions: CellVersions,
 }
 
 /// The counts of a cell, or the measure in this place of it.
@@ -219,6 +222,8 @@ impl Counts {
                 tallies.iter_mut().zip(ranked).for_each(|(of, all)| of.measures[at].ranked = all);
             }
         }
+        let versions = CellVersions::new(question, &seen, selection.version);
+        keys.iter().zip(&mut tallies).for_each(|(key, tally)| versions.mark(key, tally));
         let cells = keys.into_iter().zip(tallies).filter(|(_, tally)| tally.records > 0).collect();
         let marks = measures.iter().map(|(column, amounts)| {
             codes::marks(selection.labels(column).filter_map(|label| amounts[label]))
@@ -232,6 +237,7 @@ impl Counts {
             headers,
             nobody: selection.nobody,
             marks: marks.collect(),
+            versions,
             places,
         })
     }

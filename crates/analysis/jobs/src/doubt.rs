@@ -31,6 +31,12 @@ pub enum Doubt {
     Distorted,
     /// An analysis of a study was refused, and the answer says why.
     Partial,
+    /// An exact answer was given on data that differ from these by a few patients.
+    Changed,
+    /// The answer has no noise.
+    Exact,
+    /// The recipient's account lacks earlier answers.
+    Lost,
 }
 
 impl Doubt {
@@ -45,6 +51,9 @@ impl Doubt {
         Doubt::Derived,
         Doubt::Distorted,
         Doubt::Partial,
+        Doubt::Changed,
+        Doubt::Exact,
+        Doubt::Lost,
     ];
 
     /// The doubt with this [name](Doubt::name).
@@ -131,6 +140,32 @@ impl Doubt {
                 Text::new(
                     "an analysis of the study was refused, and the reason can reveal a patient",
                     "研究中有分析被拒绝，而拒绝的原因也可能泄露患者信息",
+                ),
+            ),
+            Doubt::Changed => (
+                "changed",
+                Text::new(
+                    "a few patients have come, gone or changed since an earlier exact answer, so \
+                     even the cells that are hidden would describe them; an answer with noise \
+                     would not",
+                    "此前给出精确答复后，有少数患者新增、退出或发生变化，\
+                     连哪些单元格被隐藏都会暴露其信息；加噪答复则不会",
+                ),
+            ),
+            Doubt::Exact => (
+                "exact",
+                Text::new(
+                    "its figures have no noise, so a person must compare it with what the \
+                     recipient already has",
+                    "答复中的数字未加噪，须由审核人对照接收方已获得的内容",
+                ),
+            ),
+            Doubt::Lost => (
+                "lost",
+                Text::new(
+                    "a hospital has lost earlier answers to this recipient, as by a restore, so \
+                     this one was not compared with them",
+                    "有医院丢失了此前给该接收方的答复记录（如因从备份恢复），本答复未能与其对照",
                 ),
             ),
             Doubt::Unperturbed => (

@@ -30,11 +30,12 @@
 //! | `table_one`, `model_output`, `sheet` | Table 1; a model's tables; their rendering |
 //! | `learning`, `steps`, `network` | trained models; the list of them; a neural network |
 //! | `rules`, `strength` | the rules of disclosure; their strength for a case |
-//! | `cell_key` | repeatable noise, and flattening of outliers |
+//! | `cell_key`, `version` | repeatable noise, and flattening of outliers; when noise is fresh |
 //! | `influence`, `doubt` | leverage on a model; reasons to review an answer |
 //! | `totals` | hides cells that follow from others |
-//! | `people`, `groups`, `sketch`, `span` | compare groups of patients without naming them |
+//! | `people`, `groups`, `span` | compare groups of patients without naming them |
 //! | `told`, `nearness`, `noise` | the earlier answers to a recipient; differential privacy |
+//! | `output` | an answer as it is stored, to be repeated |
 //! | `answer`, `report`, `charts`, `error` | the checked answer; its page; errors |
 //! | [`joint`] | federated queries |
 
@@ -65,6 +66,7 @@ mod network;
 mod noise;
 mod notes;
 mod observations;
+mod output;
 mod people;
 mod precision;
 mod prepared;
@@ -77,7 +79,6 @@ mod reserved;
 mod rules;
 mod selection;
 mod sheet;
-mod sketch;
 mod span;
 mod steps;
 mod strength;
@@ -89,6 +90,7 @@ mod tabulation;
 mod told;
 mod totals;
 mod variables;
+mod version;
 mod words;
 mod zcdp;
 
@@ -102,6 +104,7 @@ pub use learning::{Input, Learning, Model, Step, Trained};
 pub use model_options::ModelOptions;
 pub use network::Network;
 pub use noise::{Noise, Privacy};
+pub use output::{Output, Reply};
 pub use quantiles::Quantile;
 pub use query::Query;
 pub use question::{
@@ -114,3 +117,4 @@ pub use strength::Strength;
 pub use survival::{Curve, LogRank, Point, Survival};
 pub use table::{Cell, Figures, Hidden, Measured, Shown, Table};
 pub use told::Told;
+pub use told::repetition::LOST;

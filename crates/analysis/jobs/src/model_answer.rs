@@ -50,6 +50,7 @@ pub(crate) fn local(
     let question = &variables.question;
     per_hospital::check_count(variables, 1)?;
     let mut data = Observations::new(variables, tables, key, &are_amounts(variables, tables)?)?;
+    data.selection.released = told.released.clone();
     data.omit_rare_levels(rules);
     let mut names = data.names();
     variables.add_crossings(&data.amounts, &mut names)?;

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
+use medveil_anonymity::sketch::Sketch;
+
 use crate::people::People;
 use crate::query::Query;
 use crate::reserved::{Exposure, RESERVED};
 use crate::rules::Rules;
-use crate::sketch::Sketch;
 use crate::span::{self, Basis, Diagonal, Origin, Span};
-use crate::told::Told;
+use crate::told::{StoredSketch, Told};
 
 /// The marks of a group in the history. Every one has the first; see [`Nearness`] for the next two.
 pub(crate) const EARLIER: u8 = 1;
@@ -33,7 +34,7 @@ pub(crate) struct Groups {
 #[derive(Clone)]
 pub(crate) struct Earlier {
     pub(crate) patients: u64,
-    pub(crate) sketch: Sketch,
+    pub(crate) sketch: StoredSketch,
     pub(crate) origin: Origin,
 }
 
@@ -102,13 +103,13 @@ impl Told {
             for (name, sketch) in shares.chain([(measured, &people.sketch)]) {
                 let groups = self.groups.entry(name.clone()).or_default();
                 let origin = Origin { marks: EARLIER, id: 0 };
-                if !groups.all.iter().any(|known| known.sketch == *sketch && known.origin == origin)
-                {
-                    groups.all.push(Earlier {
-                        patients: people.count,
-                        sketch: sketch.clone(),
-                        origin,
-                    });
+                let is_same = |known: &Earlier| {
+                    (known.patients, known.origin) == (people.count, origin)
+                        && *known.sketch == *sketch
+                };
+                if !groups.all.iter().any(is_same) {
+                    let sketch = sketch.clone().into();
+                    groups.all.push(Earlier { patients: people.count, sketch, origin });
                     groups.span.take();
                 }
             }
@@ -182,7 +183,7 @@ impl Told {
         if measured == RESERVED {
             // Its count is not told, so it may be small or near another.
             found.distance = fewest;
-            found.is_repeat = self.delivered(RESERVED).any(|cell| cell.sketch == people.sketch);
+            found.is_repeat = self.delivered(RESERVED).any(|cell| *cell.sketch == people.sketch);
             return found;
         }
         let shares = people.shares.iter().map(|(name, sketch)| (name.as_str(), sketch, true));
@@ -264,7 +265,7 @@ impl Groups {
             let mut all: Vec<_> = self
                 .all
                 .iter()
-                .map(|group| (group.patients, &group.sketch, group.origin))
+                .map(|group| (group.patients, &*group.sketch, group.origin))
                 .collect();
             all.sort_by(|a, b| (b.0, &b.1.0, a.2).cmp(&(a.0, &a.1.0, b.2)));
             all.dedup_by(|again, first| {

@@ -143,6 +143,7 @@ impl Observations {
         }
 
         let mut selection = Selection::new(question, tables, key)?;
+        selection.version = selection.version.with_all(tables);
         let mut keep = |column: &Column, is_known: Vec<bool>| {
             if is_known.contains(&false) {
                 selection.records.retain(|(_, row)| is_known[column.codes[*row as usize] as usize]);

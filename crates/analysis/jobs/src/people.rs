@@ -3,17 +3,19 @@
 //! Enough patients are not always enough:
 //!
 //! - Two figures may have the same patients and differ by one record, or by one amount that a
-//!   `range` has cut. So there is a second [sketch](crate::sketch), of each patient's *share*: the
+//!   `range` has cut. So there is a second [`Sketch`], of each patient's *share*: the
 //!   number of their records, or their amounts.
 //! - A recipient may know the part of most patients, and subtract it. It has their records from a
 //!   release, or their amounts are all 0, 1 or a limit of the `range`. So the patients *apart* from
 //!   each of these are counted. They must be enough, or none.
 
+use medveil_anonymity::sketch::Sketch;
 use medveil_deid_core::study::Prf;
+use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher13;
 
 use crate::reserved::Role;
-use crate::sketch::Sketch;
+use crate::version::Version;
 
 /// The number of amounts that a recipient can guess: 0, 1 and the limits of a range.
 const GUESSES: usize = 4;
@@ -32,6 +34,8 @@ pub(crate) struct People {
     /// The patients in no release to the recipient; then, for each amount that it can guess, those
     /// with another one.
     pub(crate) apart: [u64; APART],
+    /// The state of the data from which they were selected.
+    pub(crate) version: Version,
     /// At the combiner, which has no sketches: the sums of the hospitals' cell keys.
     pub(crate) joint_keys: Option<[u64; 2]>,
     /// Whether it is an implied cell that cuts across the cells of its own table. It is then
@@ -86,10 +90,14 @@ impl People {
         }
     }
 
-    /// The cell keys: secret digests of the set, and of its patients' shares.
+    /// The cell keys: secret digests of the set, and of its patients' shares, in this version of
+    /// the data.
     pub(crate) fn keys(&self) -> [u64; 2] {
-        let shares = || self.shares.as_ref().map_or(0, |(_, shares)| shares.digest());
-        self.joint_keys.unwrap_or_else(|| [self.sketch.digest(), shares()])
+        self.joint_keys.unwrap_or_else(|| {
+            let shares = self.shares.as_ref().map_or(0, |(_, shares)| digest(shares));
+            let Version { population, values } = self.version;
+            [digest(&self.sketch).wrapping_add(population), shares.wrapping_add(values)]
+        })
     }
 
     /// Whether all amounts are 0, or all are 1.
@@ -129,6 +137,11 @@ impl ShareKey {
         let sum = self.0.hash(&(amount + 0.0).to_le_bytes());
         Share { sum, differs: [0.0, 1.0, low, high].map(|guess| amount != guess) }
     }
+}
+
+/// A digest of a set. It is as secret as the key of the fingerprints.
+pub(crate) fn digest(sketch: &Sketch) -> u64 {
+    u64::from_be_bytes(Sha256::digest(sketch.to_bytes()).as_chunks().0[0])
 }
 
 /// The fingerprint of the patient with an id.

@@ -7,8 +7,6 @@ use serde::Serialize;
 
 use crate::report::short;
 use crate::rules::Rules;
-use crate::sheet::{Sheet, plain};
-use crate::table::Table;
 
 /// Half the length of an interval, in standard deviations of the noise. It is that of Laplace
 /// noise, which has the heaviest tails of those in use.
@@ -37,7 +35,7 @@ pub(crate) struct MeanPrecision {
     pub(crate) rank_noise_sd: Option<f64>,
 }
 
-#[derive(Clone, Copy, Serialize)]
+#[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Interval {
     noise_sd: f64,
@@ -64,43 +62,39 @@ impl Interval {
         Interval { lower: self.lower - self.noise_sd, upper: self.upper + self.noise_sd, ..self }
     }
 
-    fn in_words(self, format: fn(f64) -> String) -> Words {
-        let (lower, upper) = (format(self.lower), format(self.upper));
-        words!("{lower} to {upper}", "{lower}～{upper}")
+    /// The text that stands beside a count.
+    pub(crate) fn beside_count(self) -> String {
+        format!(" [{}, {}]", self.lower, self.upper)
+    }
+
+    pub(crate) fn beside_mean(self) -> String {
+        format!(" [{}, {}]", short(self.lower), short(self.upper))
     }
 }
 
-/// The intervals of a table, if it has any. `precision` is in the order of its cells.
-pub(crate) fn sheet(table: &Table, precision: &[Option<CellPrecision>]) -> Option<Sheet> {
-    let measures = table.measures();
-    let mut header = vec![words("Group", "分组"), words("Patients", "患者数")];
-    header.extend(measures.iter().map(|column| words!("Mean of {column}", "{column} 均值")));
-    let mut sheet = Sheet::new(words("95 % intervals with noise", "计入噪声的 95 % 区间"), header);
-    for (cell, precision) in table.cells.iter().zip(precision) {
-        let Some(precision) = precision else { continue };
-        let patients = precision.patients_interval.in_words(|count| count.to_string());
-        let mut row = vec![label(&cell.by), patients];
-        row.extend(measures.iter().map(|column| match precision.measures.get(*column) {
-            Some(measure) => measure.mean_interval.in_words(short),
-            None => plain("–"),
-        }));
-        sheet.rows.push(row);
+impl CellPrecision {
+    pub(crate) fn of_mean(&self, column: &str) -> Option<Interval> {
+        self.measures.get(column).map(|measure| measure.mean_interval)
     }
-    sheet.notes.push(words(
-        "The interval of a mean includes its sampling error. answer.json states the noise of the \
-         other figures.",
-        "均值的区间同时计入抽样误差。其他数字的噪声大小见 answer.json。",
-    ));
-    (!sheet.rows.is_empty()).then_some(sheet)
 }
 
-fn label(by: &[Option<String>]) -> Words {
-    let groups = by.iter().map(|group| match group.as_deref() {
-        None => words("all", "全部"),
-        Some("") => words("missing", "缺失"),
-        Some(name) => plain(name),
-    });
-    groups
-        .reduce(|all, next| words(all.en + ", " + &next.en, all.zh + ", " + &next.zh))
-        .unwrap_or_else(|| words("all", "全部"))
+/// The note below a table with intervals.
+pub(crate) fn legend() -> Words {
+    words(
+        "Brackets hold 95 % intervals with the noise: for the exact count, or for the mean \
+         including its sampling error. answer.json states the noise of the other figures.",
+        "方括号内为计入噪声的 95 % 区间：计数的区间针对真实人数，均值的区间同时计入抽样误差。\
+         其他数字的噪声大小见 answer.json。",
+    )
+}
+
+/// The limits of an interval as two fields of a CSV file.
+pub(crate) fn fields(interval: Option<Interval>) -> [String; 2] {
+    let text = |limit: f64| if limit.fract() == 0.0 { limit.to_string() } else { precise(limit) };
+    interval.map(|own| [own.lower, own.upper].map(text)).unwrap_or_default()
+}
+
+/// A limit has no more than six digits that mean anything.
+fn precise(limit: f64) -> String {
+    format!("{limit:.5e}").parse().unwrap_or(limit).to_string()
 }

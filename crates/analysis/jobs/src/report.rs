@@ -11,6 +11,7 @@ use crate::joint::Joint;
 use crate::learning::{Convergence, Model};
 use crate::noise::Noise;
 use crate::notes::Note;
+use crate::precision::CellPrecision;
 use crate::quantiles::Quantile;
 use crate::question::{Baseline, Kind, Question};
 use crate::regression::Regression;
@@ -79,21 +80,19 @@ impl Answer {
             @match (&self.found, &self.inference) {
                 (Found::Table(table), _) => @match &self.table_one {
                     Some(table) => (reasons(table.reasons().flatten())),
-                    None => { (table.to_html()) (reasons(table.hidden())) (charts::bars(table)) }
+                    None => {
+                        (table.to_html(&self.precision))
+                        (reasons(table.hidden()))
+                        (charts::bars(table))
+                    }
                 },
                 (Found::Regression(model), Some(inference)) => (model.to_html(inference)),
                 (Found::Survival(survival), Some(model)) => (survival.to_html(model, question)),
                 (Found::Learning(model), _) => (model.to_html()),
                 _ => {}
             }
-            @if let Some(sheet) = self.intervals() { (sheet.to_html()) }
             (self.attrition.sheet().to_html())
         }
-    }
-
-    fn intervals(&self) -> Option<Sheet> {
-        let Found::Table(table) = &self.found else { return None };
-        precision::sheet(table, &self.precision)
     }
 
     /// The notes and main results as text for a terminal, without the cells of an ordinary table.
@@ -311,19 +310,26 @@ impl Model {
 }
 
 impl Table {
-    fn to_html(&self) -> Html {
+    /// `precision` is in the order of the cells, or empty.
+    fn to_html(&self, precision: &[Option<CellPrecision>]) -> Html {
         let (measures, quantiles) = (self.measures(), self.quantiles());
-        let figures = |cell: &Cell| match &cell.figures {
+        let figures = |cell: &Cell, own: Option<&CellPrecision>| match &cell.figures {
             Figures::Hidden { hidden } => html! {
                 td .n colspan=(2 + measures.len() + quantiles.len()) { (reason(*hidden)) }
             },
             Figures::Shown(shown) => html! {
-                td .n { (shown.patients) }
+                td .n {
+                    (shown.patients)
+                    @if let Some(own) = own { small { (own.patients_interval.beside_count()) } }
+                }
                 td .n { (shown.records) }
                 @for column in &measures {
                     td .n { @match shown.measures.get(*column) {
                         Some(Measured::Shown { mean, sd, .. }) => {
                             (short(*mean)) " ± " (short(*sd))
+                            @if let Some(interval) = own.and_then(|own| own.of_mean(column)) {
+                                small { (interval.beside_mean()) }
+                            }
                         }
                         Some(Measured::Hidden { hidden }) => (reason(*hidden)),
                         None => "–",
@@ -351,15 +357,19 @@ impl Table {
                         th .n scope="col" { (name(column)) " " (share) }
                     }
                 } }
-                tbody { @for cell in &self.cells { tr {
+                tbody { @for (at, cell) in self.cells.iter().enumerate() { tr {
                     @for group in &cell.by { th scope="row" { @match group.as_deref() {
                         None => (say("all", "全部")),
                         Some("") => (say("missing", "缺失")),
                         Some(group) => (name(group)),
                     } } }
-                    (figures(cell))
+                    (figures(cell, precision.get(at).and_then(Option::as_ref)))
                 } } }
             } }
+            @if precision.iter().any(Option::is_some) {
+                @let legend = precision::legend();
+                p .note { (say(&legend.en, &legend.zh)) }
+            }
             @if !self.groups.is_empty() { p .note { (say(
                 "Groups with too few patients are not listed.",
                 "患者过少的分组（如有）不予列出。",

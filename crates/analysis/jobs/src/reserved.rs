@@ -5,8 +5,9 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
+use medveil_anonymity::sketch::Sketch;
+
 use crate::people::People;
-use crate::sketch::Sketch;
 use crate::span::Basis;
 use crate::told::Told;
 

@@ -20,6 +20,7 @@ use crate::input::completion;
 use crate::people::{self, People, Share, ShareKey, UNRELEASED};
 use crate::prepared::holds;
 use crate::question::{Condition, Question};
+use crate::version::Version;
 
 /// Whether a file or sheet is the table with this name.
 pub(crate) fn is_called(file: &str, table: &str) -> bool {
@@ -70,7 +71,7 @@ pub(crate) fn finding<'a>(
 /// A table as a question sees it.
 pub(crate) struct Seen<'a> {
     name: &'a str,
-    table: &'a TableColumns,
+    pub(crate) table: &'a TableColumns,
 }
 
 impl<'a> Seen<'a> {
@@ -136,6 +137,7 @@ pub(crate) struct Selection {
     pub(crate) nobody: u64,
     pub(crate) share_key: ShareKey,
     pub(crate) released: Released,
+    pub(crate) version: Version,
 }
 
 /// The fingerprints of the patients whose records the recipient has.
@@ -156,6 +158,7 @@ impl Selection {
             nobody: 0,
             share_key: ShareKey::new(key),
             released: Released::default(),
+            version: Version::of_selection(question, tables)?,
         };
         // Several labels may be one patient. Only those of selected records are looked at.
         let mut numbers: HashMap<Cow<'_, str>, u32, RandomState> =
@@ -236,6 +239,7 @@ impl Selection {
         mut people: People,
         mut of_record: impl Iterator<Item = Share>,
     ) -> People {
+        people.version = self.version;
         for records in self.by_patient() {
             let share = of_record.by_ref().take(records.len()).fold(Share::default(), Share::and);
             self.add(&mut people, records[0].0, share);

@@ -8,7 +8,7 @@
 //!
 //! This is a heuristic: every remainder is a real combination, but the smallest may be missed.
 
-use crate::sketch::{BUCKETS, Sketch};
+use medveil_anonymity::sketch::{BUCKETS, Sketch};
 
 /// The number of eliminations.
 const PASSES: usize = 16;

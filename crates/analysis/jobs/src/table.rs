@@ -8,6 +8,7 @@ use crate::answer::line;
 use crate::cell_key::MARGIN;
 use crate::counts::{Amounts, Counts, Figure};
 use crate::people::{APART, UNRELEASED};
+use crate::precision::{self, CellPrecision};
 use crate::quantiles::Quantile;
 use crate::question::{Measure, Question};
 use crate::rules::Rules;
@@ -260,8 +261,8 @@ impl Table {
         cells.chain(measures).chain(quantiles.filter_map(|quantile| quantile.hidden))
     }
 
-    /// The table for spreadsheets.
-    pub(crate) fn to_csv(&self) -> String {
+    /// The table for spreadsheets. `precision` is in the order of the cells, or empty.
+    pub(crate) fn to_csv(&self, precision: &[Option<CellPrecision>]) -> String {
         let (measures, quantiles) = (self.measures(), self.quantiles());
         let mut rows = vec![self.groups.clone()];
         rows[0].extend(["patients", "records"].map(ToOwned::to_owned));
@@ -314,7 +315,27 @@ impl Table {
             }
             rows.push(row);
         }
+        if !precision.is_empty() {
+            add_intervals(&mut rows, &measures, precision);
+        }
         rows.iter().map(|row| line(row)).collect()
+    }
+}
+
+/// Adds the limits of each count and mean to the rows of a CSV file, and their names to its header.
+fn add_intervals(
+    rows: &mut [Vec<String>],
+    measures: &BTreeSet<&str>,
+    precision: &[Option<CellPrecision>],
+) {
+    let means = measures.iter().map(|column| format!("{column} mean"));
+    for figure in std::iter::once("patients".to_owned()).chain(means) {
+        rows[0].extend(["lower", "upper"].map(|limit| format!("{figure} {limit}")));
+    }
+    for (row, own) in rows[1..].iter_mut().zip(precision) {
+        let patients = own.as_ref().map(|own| own.patients_interval);
+        let means = measures.iter().map(|column| own.as_ref()?.of_mean(column));
+        row.extend(std::iter::once(patients).chain(means).flat_map(precision::fields));
     }
 }
 

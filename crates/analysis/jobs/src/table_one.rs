@@ -9,8 +9,10 @@ use medveil_words::{Words, words};
 use serde::{Deserialize, Serialize};
 
 use crate::answer::{Answer, Found, line};
+use crate::cell_key::SD;
 use crate::error::JobError;
 use crate::model_output::number;
+use crate::precision::{self, CellPrecision, Interval};
 use crate::quantiles::Quantile;
 use crate::query::Query;
 use crate::question::{Group, Kind, Measure, Question};
@@ -51,10 +53,24 @@ struct Row {
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(untagged)]
 enum Entry {
-    Count { patients: u64, percent: Option<f64> },
-    Mean { mean: f64, sd: f64 },
-    Quantile { quantile: f64 },
-    Hidden { hidden: Hidden },
+    Count {
+        patients: u64,
+        percent: Option<f64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        interval: Option<Interval>,
+    },
+    Mean {
+        mean: f64,
+        sd: f64,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        interval: Option<Interval>,
+    },
+    Quantile {
+        quantile: f64,
+    },
+    Hidden {
+        hidden: Hidden,
+    },
 }
 
 impl TableOneOptions {
@@ -119,10 +135,10 @@ impl Query {
 /// Combines the answers to the [parts](Query::part) of Table 1.
 pub(crate) fn combine(query: &Query, mut first: Answer, rest: Vec<Answer>) -> Answer {
     let Found::Table(base) = &first.found else { return first };
-    let mut table = TableOne::new(base, &query.question.measure);
+    let mut table = TableOne::new(base, &first.precision, &query.question.measure);
     for part in rest {
         if let Found::Table(crossed) = &part.found {
-            table.add_categories(base, crossed);
+            table.add_categories(base, (crossed, &part.precision));
         }
         first.people.extend(part.people);
         first.doubts.extend(part.doubts);
@@ -137,26 +153,30 @@ pub(crate) fn combine(query: &Query, mut first: Answer, rest: Vec<Answer>) -> An
 
 impl TableOne {
     /// The rows of the patients and of the numeric variables.
-    fn new(base: &Table, measures: &[Measure]) -> TableOne {
+    fn new(base: &Table, precision: &[Option<CellPrecision>], measures: &[Measure]) -> TableOne {
         let groups = base.cells.iter().map(|cell| cell.by.first().cloned().flatten()).collect();
         let mut table = TableOne { groups, rows: Vec::new() };
-        let row = |entry: &dyn Fn(&Shown) -> Result<Entry, Hidden>| {
-            Vec::from_iter(base.cells.iter().map(|cell| entry(shown(base, &cell.by)?)))
+        let row = |entry: &dyn Fn(&Shown, Option<&CellPrecision>) -> Result<Entry, Hidden>| {
+            let cells = base.cells.iter().map(|cell| &cell.by);
+            Vec::from_iter(cells.map(|by| entry(shown(base, by)?, noise(base, precision, by))))
         };
-        table.add(
-            "",
-            None,
-            row(&|cell| Ok(Entry::Count { patients: cell.patients, percent: None })),
-        );
+        let count = |cell: &Shown, own: Option<&CellPrecision>| {
+            let interval = own.map(|own| own.patients_interval);
+            Ok(Entry::Count { patients: cell.patients, percent: None, interval })
+        };
+        table.add("", None, row(&count));
         for Measure { column, quantiles, .. } in measures {
-            let mean = |cell: &Shown| match *cell.measures.get(column).ok_or(Hidden::Few)? {
-                Measured::Shown { mean, sd, .. } => Ok(Entry::Mean { mean, sd }),
-                Measured::Hidden { hidden } => Err(hidden),
+            let mean = |cell: &Shown, own: Option<&CellPrecision>| {
+                let interval = own.and_then(|own| own.of_mean(column));
+                match *cell.measures.get(column).ok_or(Hidden::Few)? {
+                    Measured::Shown { mean, sd, .. } => Ok(Entry::Mean { mean, sd, interval }),
+                    Measured::Hidden { hidden } => Err(hidden),
+                }
             };
             table.add(column, None, row(&mean));
             for (at, share) in quantiles.iter().enumerate() {
-                let quantile = |cell: &Shown| {
-                    mean(cell)?;
+                let quantile = |cell: &Shown, own: Option<&CellPrecision>| {
+                    mean(cell, own)?;
                     let found = cell.quantiles.get(column).ok_or(Hidden::Few)?[at];
                     let quantile = found.value.ok_or(found.hidden.unwrap_or(Hidden::Few))?;
                     Ok(Entry::Quantile { quantile })
@@ -177,7 +197,11 @@ impl TableOne {
     }
 
     /// Adds the rows of the last column of `crossed`, whose margins are the cells of `base`.
-    fn add_categories(&mut self, base: &Table, crossed: &Table) {
+    fn add_categories(
+        &mut self,
+        base: &Table,
+        (crossed, precision): (&Table, &[Option<CellPrecision>]),
+    ) {
         let variable = crossed.groups.last().map_or("", String::as_str);
         let find = |group: &[Option<String>], level: Option<&String>| {
             shown(crossed, &[group, &[level.cloned()]].concat())
@@ -194,13 +218,27 @@ impl TableOne {
             let reason = if levels.is_empty() { Hidden::Few } else { Hidden::Total };
             return self.add(variable, None, vec![Err(reason); base.cells.len()]);
         }
-        for level in levels {
-            let count = |by| {
+        let whole = |by: &[Option<String>]| {
+            let total = shown(base, by).ok()?.patients;
+            let parts = levels.iter().map(|level| Some(find(by, Some(level)).ok()?.patients));
+            // Percentages of a total with noise of its own would not add up to 100.
+            let tolerance = 3.0 * SD * (1.0 + levels.len() as f64).sqrt();
+            let is_total =
+                |sum: &u64| !precision.is_empty() && sum.abs_diff(total) <= tolerance as u64;
+            Some(parts.sum::<Option<u64>>().filter(is_total).unwrap_or(total))
+        };
+        for level in levels.iter().copied() {
+            let count = |by: &[Option<String>]| {
                 let patients = find(by, Some(level))?.patients;
-                let total = shown(base, by).ok().map(|all| all.patients.max(patients).max(1));
+                let total = whole(by).map(|all| all.max(patients).max(1));
                 let percent =
                     total.map(|total| (1e3 * patients as f64 / total as f64).round() / 10.0);
-                Ok(Entry::Count { patients, percent })
+                let own = noise(crossed, precision, &[by, &[Some(level.clone())]].concat());
+                Ok(Entry::Count {
+                    patients,
+                    percent,
+                    interval: own.map(|own| own.patients_interval),
+                })
             };
             self.add(variable, Some(level.clone()), groups().map(count).collect());
         }
@@ -253,13 +291,20 @@ impl TableOne {
             "Mean ± SD, or patients (%); p50 is the median. Rare categories are not listed.",
             "均值 ± 标准差，或患者数（%）；p50 为中位数。患者过少的类别不列出。",
         ));
+        sheet.notes.extend(self.has_intervals().then(precision::legend));
         sheet
+    }
+
+    fn has_intervals(&self) -> bool {
+        self.rows.iter().flat_map(|row| &row.cells).any(|cell| cell.interval().is_some())
     }
 
     /// One row for each cell.
     pub(crate) fn to_csv(&self) -> String {
         let mut csv =
-            String::from("variable,level,group,patients,percent,mean,sd,quantile,smd,hidden\n");
+            String::from("variable,level,group,patients,percent,mean,sd,quantile,smd,hidden");
+        let has_intervals = self.has_intervals();
+        csv += if has_intervals { ",lower,upper\n" } else { "\n" };
         let name = |name: &Option<String>, absent: &str| match name.as_deref() {
             Some("") => "(missing)".to_owned(),
             name => name.unwrap_or(absent).to_owned(),
@@ -268,10 +313,10 @@ impl TableOne {
             let variable = if row.variable.is_empty() { "(patients)" } else { &row.variable };
             for (group, cell) in self.groups.iter().zip(&row.cells) {
                 let figures = match *cell {
-                    Entry::Count { patients, percent } => {
+                    Entry::Count { patients, percent, .. } => {
                         [Some(patients as f64), percent, None, None, None]
                     }
-                    Entry::Mean { mean, sd } => [None, None, Some(mean), Some(sd), None],
+                    Entry::Mean { mean, sd, .. } => [None, None, Some(mean), Some(sd), None],
                     Entry::Quantile { quantile } => [None, None, None, None, Some(quantile)],
                     Entry::Hidden { .. } => [None; 5],
                 };
@@ -279,6 +324,9 @@ impl TableOne {
                     vec![variable.to_owned(), name(&row.level, ""), name(group, "(all)")];
                 cells.extend(figures.into_iter().chain([row.smd]).map(number));
                 cells.push(cell.hidden().map_or("", Hidden::name).to_owned());
+                if has_intervals {
+                    cells.extend(precision::fields(cell.interval()));
+                }
                 csv += &line(&cells);
             }
         }
@@ -294,23 +342,43 @@ impl Entry {
     /// The mean and the variance of the variable, or of the category's indicator.
     fn moments(self) -> Option<(f64, f64)> {
         match self {
-            Entry::Mean { mean, sd } => Some((mean, sd * sd)),
+            Entry::Mean { mean, sd, .. } => Some((mean, sd * sd)),
             Entry::Count { percent, .. } => percent.map(|share| (share, share * (100.0 - share))),
+            Entry::Quantile { .. } | Entry::Hidden { .. } => None,
+        }
+    }
+
+    fn interval(self) -> Option<Interval> {
+        match self {
+            Entry::Count { interval, .. } | Entry::Mean { interval, .. } => interval,
             Entry::Quantile { .. } | Entry::Hidden { .. } => None,
         }
     }
 
     fn in_words(self) -> Words {
         match self {
-            Entry::Count { patients, percent: None } => plain(patients),
-            Entry::Count { patients, percent: Some(share) } => {
-                plain(format!("{patients} ({share:.1} %)"))
+            Entry::Count { patients, percent, interval } => {
+                let share = percent.map(|share| format!(" ({share:.1} %)")).unwrap_or_default();
+                let interval = interval.map(Interval::beside_count).unwrap_or_default();
+                plain(format!("{patients}{share}{interval}"))
             }
-            Entry::Mean { mean, sd } => plain(format!("{} ± {}", short(mean), short(sd))),
+            Entry::Mean { mean, sd, interval } => {
+                let interval = interval.map(Interval::beside_mean).unwrap_or_default();
+                plain(format!("{} ± {}{interval}", short(mean), short(sd)))
+            }
             Entry::Quantile { quantile } => plain(quantile),
             Entry::Hidden { hidden } => reason_words(hidden),
         }
     }
+}
+
+/// The noise in a table's cell, if it has any.
+fn noise<'a>(
+    table: &Table,
+    precision: &'a [Option<CellPrecision>],
+    by: &[Option<String>],
+) -> Option<&'a CellPrecision> {
+    precision.get(table.cells.iter().position(|cell| cell.by == by)?)?.as_ref()
 }
 
 /// The figures of a table's cell, or the reason why it has none.

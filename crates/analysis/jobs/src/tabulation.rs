@@ -197,7 +197,8 @@ impl Table {
         rules: Rules,
         told: &Told,
     ) -> Result<Answer, JobError> {
-        let selection = Selection::new(&query.question, tables, key)?;
+        let mut selection = Selection::new(&query.question, tables, key)?;
+        selection.released = told.released.clone();
         let counts = Counts::of(&query.question, tables, &selection, None)?;
         let (mut implied, mut cells) = (Implied::default(), Entries::new());
         if !rules.is_noisy() {

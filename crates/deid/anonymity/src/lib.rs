@@ -11,6 +11,7 @@
 //! - [`classes`] has the figures of a table's classes, and [`threshold`] the usual limits. They are
 //!   counted in bounded memory by [`groups`] and [`tally`], under the [`fingerprint`] of their
 //!   values.
+//! - A [`sketch`] tells whether two sets of persons differ by only a few.
 //! - `suggestion` finds the word that a misspelt name probably means.
 //!
 //! Pure functions of their arguments: no clock, no randomness of the machine, no I/O.
@@ -24,6 +25,7 @@ pub mod model;
 pub mod partition;
 pub mod risk;
 pub mod search;
+pub mod sketch;
 mod suggestion;
 pub mod tally;
 pub mod threshold;

@@ -1,18 +1,20 @@
 //! Single columns of all tables of the inputs, in memory.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use medveil_anonymity::sketch::Sketch;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::utility::Column;
-use medveil_table::Filter;
+use medveil_table::{Filter, Selected};
 
 use crate::discovery::Discovery;
 use crate::error::DatasetError;
 use crate::source::{Source, open};
 
 /// Columns of one table.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct TableColumns {
     /// The file's name in the inputs.
     pub name: String,
@@ -20,6 +22,8 @@ pub struct TableColumns {
     pub findings: Vec<ColumnFinding>,
     /// The wanted columns with the records that are held.
     pub columns: Vec<(String, Column)>,
+    /// Their [sketches](Selected::sketches), by header.
+    pub sketches: BTreeMap<String, Sketch>,
 }
 
 impl TableColumns {
@@ -79,12 +83,14 @@ impl Source {
         let findings = crate::kinds::of_source(self, job).map_err(fail)?;
         let (wanted, filter) = wanted(&self.name, &findings);
         let is_wanted = |name: &str| wanted.iter().any(|other| other == name);
-        let (columns, rows) = if wanted.is_empty() {
-            (Vec::new(), None)
-        } else {
-            let selected = medveil_table::select(open(self)?, &is_wanted, (1, &filter), job);
-            selected.map(|(columns, rows)| (columns, Some(rows))).map_err(fail)?
-        };
-        Ok((TableColumns { name: self.name.clone(), findings, columns }, rows))
+        let mut selected = Selected::default();
+        if !wanted.is_empty() {
+            let input = open(self)?;
+            selected = medveil_table::select(input, &is_wanted, (1, &filter), job).map_err(fail)?;
+        }
+        let Selected { columns, records, sketches } = selected;
+        let sketches = columns.iter().map(|(name, _)| name.clone()).zip(sketches).collect();
+        let table = TableColumns { name: self.name.clone(), findings, columns, sketches };
+        Ok((table, (!wanted.is_empty()).then_some(records)))
     }
 }

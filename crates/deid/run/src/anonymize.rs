@@ -253,8 +253,8 @@ impl Table {
         let read = |source: &Source, job: &Job<'_>| {
             let rows = (stride, &medveil_table::Filter::default());
             let columns = medveil_table::select(open(source)?, &wanted, rows, job);
-            let (columns, _) = columns.map_err(|error| in_file(&source.path, error))?;
-            Columns::new(columns).map_err(DatasetError::Workload)
+            let selected = columns.map_err(|error| in_file(&source.path, error))?;
+            Columns::new(selected.columns).map_err(DatasetError::Workload)
         };
         let job = &self.source.job(job);
         let raw = read(&self.source, job)?;

@@ -3,7 +3,10 @@
 
 use foldhash::fast::RandomState;
 use indexmap::IndexSet;
+use medveil_anonymity::fingerprint::{SEED, push};
+use medveil_anonymity::sketch::Sketch;
 use medveil_columns::{ColumnEncoder, EncodedColumn};
+use medveil_deid_core::cell;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::utility::Column;
@@ -13,6 +16,17 @@ use crate::input::TableInput;
 use crate::reader::TableReader;
 
 pub(crate) type NamedColumns = Vec<(String, Column)>;
+
+/// What [`select`] has read.
+#[derive(Debug, Default)]
+pub struct Selected {
+    pub columns: NamedColumns,
+    /// The number of records that the filter saw.
+    pub records: u64,
+    /// For each column, the patients with their values in all those records, held or not. It is
+    /// empty unless the filter names the [`patient`](Filter::patient).
+    pub sketches: Vec<Sketch>,
+}
 
 /// A test of a value. It is asked once for each distinct value.
 pub type Test<'a> = Box<dyn Fn(&str) -> bool + 'a>;
@@ -25,12 +39,15 @@ pub struct Filter<'a> {
     /// A column without a test that gets the labels of the held records only. The other columns get
     /// those of all records, so the tests don't change how their values are read.
     pub narrow: Option<String>,
+    /// The column by whose values the records are [sketched](Selected::sketches). If it is not
+    /// read, the first column stands in.
+    pub patient: Option<String>,
     /// The maximum number of bytes of the columns.
     pub most: Option<usize>,
 }
 
 /// Reads every `stride`-th record that `filter` lets pass, in the columns whose names `wanted`
-/// accepts. Also returns the number of records that `filter` saw.
+/// accepts.
 ///
 /// # Errors
 /// The first fault in the order of the file.
@@ -39,20 +56,46 @@ pub fn select(
     wanted: &dyn Fn(&str) -> bool,
     (stride, filter): (u64, &Filter<'_>),
     job: &Job<'_>,
-) -> Result<(NamedColumns, u64), TableError> {
-    let mut seen = 0;
+) -> Result<Selected, TableError> {
+    let mut selected = Selected::default();
     let mut table = TableReader::open(input, job)?;
     let (mut growing, numbers) = GrowingColumns::new(table.names(), wanted, filter);
+    let patient = filter.patient.as_ref().filter(|_| !numbers.is_empty()).map(|name| {
+        growing.columns.iter().position(|column| column.name == *name).unwrap_or_default()
+    });
     table.read(
         &numbers,
         job,
-        |rows| Ok(sampled(rows, rows.first, &numbers, stride)),
-        |part, bytes| {
-            seen += part.first().map_or(0, |column| column.codes().len()) as u64;
+        |rows| {
+            let part = sampled(rows, rows.first, &numbers, stride);
+            let sketches = patient.map(|at| sketches(&part[at], &part)).unwrap_or_default();
+            Ok((part, sketches))
+        },
+        |(part, sketches), bytes| {
+            selected.records += part.first().map_or(0, |column| column.codes().len()) as u64;
+            selected.sketches.resize(sketches.len(), Sketch::default());
+            for (all, more) in selected.sketches.iter_mut().zip(&sketches) {
+                all.add_records(more);
+            }
             growing.absorb(&part).map(|()| (job.progress)(bytes))
         },
     )?;
-    Ok((growing.finish(), seen))
+    Ok(Selected { columns: growing.finish(), ..selected })
+}
+
+/// The sketch of each column of a block. Neither the order of the rows nor padding changes it.
+fn sketches(patients: &EncodedColumn, part: &[EncodedColumn]) -> Vec<Sketch> {
+    let fingerprints =
+        |column: &EncodedColumn| column.map(|text| push(SEED, &cell::identity(text)));
+    let persons = fingerprints(patients);
+    let sketch = |column: &EncodedColumn| {
+        let mut sketch = Sketch::default();
+        for (person, value) in persons.iter().zip(fingerprints(column)) {
+            sketch.add_record(*person, value);
+        }
+        sketch
+    };
+    part.iter().map(sketch).collect()
 }
 
 /// The values of the sampled records of a block, column by column.
@@ -184,7 +227,7 @@ mod tests {
                 progress: &|_| (),
             };
             let rows = (1000, &Filter::default());
-            let (columns, _) =
+            let Selected { columns, .. } =
                 select(TableInput::of_csv(&text), &|name| name != "c", rows, &job).unwrap();
             let names: Vec<&str> = columns.iter().map(|(name, _)| name.as_str()).collect();
             assert_eq!(names, ["a", "b"]);

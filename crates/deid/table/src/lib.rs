@@ -103,7 +103,7 @@ pub use medveil_treatment::{SUBJECT_KINDS, subject_of};
 pub use crate::assess::Attributes;
 pub use crate::block::StoredTable;
 pub use crate::checked::{SourceBlock, TreatedTable, source_blocks, treat};
-pub use crate::columns::{Filter, Test, select};
+pub use crate::columns::{Filter, Selected, Test, select};
 pub use crate::csv::cached::CachedCsv;
 
 pub use crate::anonymize::{count, recode, survey};

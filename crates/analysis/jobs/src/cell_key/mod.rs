@@ -8,7 +8,8 @@
 //!   that two sets are equal, and so whether a known patient meets a condition.
 //!
 //! The first layer is the smaller one, because it cancels in the difference of equal sets, and the
-//! size of that difference must say little. The [history](crate::told) limits rewording.
+//! size of that difference must say little. Both are drawn afresh for each
+//! [version](crate::version) of the data. The [history](crate::told) limits the number of draws.
 
 pub(crate) mod flatten;
 pub(crate) mod levels;
@@ -37,7 +38,7 @@ pub(crate) const MARGIN: u64 = 6;
 
 /// A digest of what a figure asks for. Titles and the order of conditions do not count.
 #[derive(Clone, Copy)]
-pub(crate) struct Meaning([u8; 32]);
+pub(crate) struct Meaning(pub(crate) [u8; 32]);
 
 impl Meaning {
     /// The meaning of a whole query.

@@ -21,6 +21,6 @@ mod records;
 
 pub use attrition::{Attrition, AttritionStep, Reason};
 pub use placed::PlacedVariables;
-pub(crate) use preparation::Preparation;
+pub(crate) use preparation::{Preparation, Prepared};
 pub(crate) use profile::Profile;
 pub use records::{Records, SCHEMA_FILE, read};

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use medveil_anonymity::sketch::Sketch;
 use medveil_cohort::value::{self, Problem, Value};
 use medveil_cohort::{
     AnalysisSet, Column, ColumnFormat, ColumnType, ParsedColumn, SourceColumn, SourceTable,
@@ -22,6 +23,7 @@ use crate::prepared::holds;
 use crate::query::Query;
 use crate::question::{Condition, Question};
 use crate::selection::{Seen, Selection, finding, table_of};
+use crate::version::Version;
 
 /// Fewer values say nothing about how a hospital writes a column.
 const MIN_VALUES: u64 = 10;
@@ -32,6 +34,13 @@ pub(crate) struct Preparation {
     derivation: Option<Profile>,
     /// For each input that is still to be counted, the state of its fields.
     inputs: Vec<Vec<FieldState>>,
+}
+
+/// An analysis with the tables on which it is answered.
+pub(crate) struct Prepared {
+    pub(crate) query: Query,
+    pub(crate) tables: Vec<TableColumns>,
+    pub(crate) preparation: Preparation,
 }
 
 struct FieldState {
@@ -53,9 +62,25 @@ enum State {
     Invalid(Problem),
 }
 
+impl Prepared {
+    /// All that selects its records.
+    pub(crate) fn selecting(&self) -> (&Query, &[TableColumns]) {
+        (&self.query, &self.tables)
+    }
+}
+
 impl Records {
+    /// Each analysis of the query that has read these records.
+    pub(crate) fn prepare_all(self, query: &Query, key: &Prf) -> Result<Vec<Prepared>, JobError> {
+        let prepare = |(query, records): (Query, Records)| {
+            let (tables, preparation) = records.prepare(&query, key)?;
+            Ok(Prepared { query, tables, preparation })
+        };
+        self.by_analysis(query)?.into_iter().map(prepare).collect()
+    }
+
     /// The tables on which the question is answered.
-    pub(crate) fn prepare(
+    fn prepare(
         self,
         query: &Query,
         key: &Prf,
@@ -130,6 +155,18 @@ impl Preparation {
                     count_follow_up(question, tables, complete)?;
             }
         }
+
+        // The steps of an analysis set have the same noise in every answer that uses it.
+        let version = match self.derivation {
+            Some(_) => Version::default().with_all(tables),
+            None => Version::of_selection(question, tables)?,
+        };
+        let of_field = |field: Field<'_>| match Seen::new(tables, field.table) {
+            Ok(seen) if self.derivation.is_none() => version.with(seen.version(field.column)),
+            _ => version,
+        };
+        let fields = query.inputs().into_iter().flat_map(|input| input.fields);
+        profile.set_versions(version, fields.map(of_field));
         Ok(profile)
     }
 
@@ -140,11 +177,6 @@ impl Preparation {
         tables: &[TableColumns],
         units: &[u32],
     ) -> Result<Option<Vec<TableColumns>>, JobError> {
-        let copy = |table: &TableColumns| TableColumns {
-            name: table.name.clone(),
-            findings: table.findings.clone(),
-            columns: table.columns.clone(),
-        };
         let mut changed: Option<Vec<TableColumns>> = None;
         let mut units = units.iter();
         // A derived table has no units, so only the sources of a plain query match.
@@ -162,7 +194,7 @@ impl Preparation {
                 )?;
                 let mut rows = rows.filter(|row| is_other(state.get(*row as u32))).peekable();
                 if rows.peek().is_some() {
-                    let tables = changed.get_or_insert_with(|| tables.iter().map(copy).collect());
+                    let tables = changed.get_or_insert_with(|| tables.to_vec());
                     let Column { codes, labels } = column_mut(tables, field)?;
                     rows.for_each(|row| codes[row] = labels.len() as u32);
                     labels.push(String::new());
@@ -404,6 +436,7 @@ fn derive(
     profile: &mut Profile,
 ) -> Result<TableColumns, JobError> {
     let (mut sources, mut id) = (Vec::new(), None);
+    let (mut sketches, mut population) = (BTreeMap::new(), Sketch::default());
     for (name, input) in set.tables.keys().zip(query.sources()) {
         let seen = Seen::new(tables, input.table)?;
         let mut source = SourceTable::new(name, seen.patients(None)?);
@@ -412,6 +445,13 @@ fn derive(
         }
         sources.push(source);
         id = id.or(seen.patient_finding().cloned());
+        for (header, sketch) in &seen.table.sketches {
+            if seen.patient_finding().is_some_and(|patient| patient.name == *header) {
+                population.add_records(sketch);
+            }
+            // No variable has such a name, so each depends on all of these.
+            sketches.insert(format!("{name}\0{header}"), sketch.clone());
+        }
     }
     let mut id = id.ok_or_else(|| JobError::NoPatient { table: set.from.clone() })?;
     let cohort = set.derive(&sources)?;
@@ -426,6 +466,7 @@ fn derive(
     let mut columns = cohort.columns;
     let describe = |name: &String| ColumnFinding { name: name.clone(), kind: None, ..id.clone() };
     let findings = columns.iter().map(|(name, _)| describe(name)).chain([id.clone()]).collect();
+    sketches.insert(id.name.clone(), population);
     columns.push((id.name, Column { codes: (0..labels.len() as u32).collect(), labels }));
-    Ok(TableColumns { name: set.name.clone(), findings, columns })
+    Ok(TableColumns { name: set.name.clone(), findings, columns, sketches })
 }

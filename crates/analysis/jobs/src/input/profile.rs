@@ -18,6 +18,7 @@ use crate::error::JobError;
 use crate::query::Query;
 use crate::rules::Rules;
 use crate::selection::Selection;
+use crate::version::Version;
 
 pub(super) const PROBLEMS: [Problem; 4] =
     [Problem::Type, Problem::Ambiguous, Problem::Censored, Problem::Unit];
@@ -119,6 +120,17 @@ impl Profile {
             }
         }
         Ok(self.fields.iter().map(FieldProfile::majority_unit).collect())
+    }
+
+    /// Makes the noise of each count depend on the version of the data, or of its field.
+    pub(super) fn set_versions(&mut self, all: Version, fields: impl Iterator<Item = Version>) {
+        let steps = [&mut self.negative_time, &mut self.repeated].into_iter();
+        steps.chain(&mut self.exclusions).for_each(|tally| tally.set_version(all));
+        for (field, version) in self.fields.iter_mut().zip(fields) {
+            let tallies = [&mut field.missing, &mut field.open_ended].into_iter();
+            let tallies = tallies.chain(&mut field.problems).chain(field.units.as_flattened_mut());
+            tallies.for_each(|tally| tally.set_version(version));
+        }
     }
 
     fn slots(&mut self) -> Vec<&mut u64> {
@@ -241,6 +253,10 @@ impl FieldProfile {
 }
 
 impl Tally {
+    fn set_version(&mut self, version: Version) {
+        self.key = (self.key as u32).wrapping_add(version.whole() as u32).into();
+    }
+
     /// The selected records whose rows pass a test.
     pub(super) fn select(selection: &Selection, test: impl Fn(u32) -> bool) -> Tally {
         let share = |records: &[(u32, u32)]| {

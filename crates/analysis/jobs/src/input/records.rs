@@ -107,6 +107,15 @@ impl Records {
         self.tables.iter().chain(self.further.iter().flat_map(|records| &records.tables))
     }
 
+    /// The ids of the patients in these records. Some may come several times.
+    pub fn patient_ids(&self) -> impl Iterator<Item = &str> {
+        let columns = self.all_tables().filter_map(|table| {
+            let is_patient = |finding: &&ColumnFinding| finding.kind == Some(Kind::PatientId);
+            table.column(&table.findings.iter().find(is_patient)?.name)
+        });
+        columns.flat_map(|column| &column.labels).map(String::as_str)
+    }
+
     /// Each analysis of the query that has read these records, with its own.
     pub(crate) fn by_analysis(mut self, query: &Query) -> Result<Vec<(Query, Records)>, JobError> {
         let further = std::mem::take(&mut self.further);
@@ -283,7 +292,8 @@ impl<'a> Reader<'a> {
         limit: usize,
     ) -> (Vec<String>, Filter<'static>) {
         let uses = self.uses(file);
-        let mut filter = Filter { most: Some(limit), ..Filter::default() };
+        let patient = Some(self.patient(file, findings).unwrap_or_default());
+        let mut filter = Filter { most: Some(limit), patient, ..Filter::default() };
         let variables = self.variables(file, findings);
         let wanted = self.names(file, variables.findings());
         if !variables.are_plain(&wanted) {
@@ -352,7 +362,7 @@ impl<'a> Reader<'a> {
 
     /// Sets the unit columns aside, and marks the patient column with the number of all rows.
     fn settle(&mut self, table: &mut TableColumns, rows: Option<u64>) -> Result<(), JobError> {
-        let TableColumns { name: file, findings, columns } = table;
+        let TableColumns { name: file, findings, columns, .. } = table;
         self.check_sources(file, findings)?;
         let patient = self.patient(file, findings);
         let proposed = self.query.question.patient.as_ref().and_then(|name| header(findings, name));

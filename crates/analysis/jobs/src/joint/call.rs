@@ -8,7 +8,7 @@ use medveil_masks::{Bag, Round};
 use super::ranks::Ranges;
 use super::screening::Screening;
 use super::{LONGEST_MESSAGE, Member, Terms};
-use super::{cells, clipping, guard, noisy, numbers, per_hospital, survey};
+use super::{cells, clipping, guard, noisy, numbers, per_hospital, recall, survey};
 use crate::cell_key::flatten::Limits;
 use crate::counts::check_size;
 use crate::design::Design;
@@ -18,6 +18,7 @@ use crate::implied::{Plan, codes};
 use crate::observations::Names;
 use crate::query::Query;
 use crate::question::{Kind, Question};
+use crate::told::repetition::Recollection;
 use crate::variables::Variables;
 
 /// The first bytes of what is signed. Sides of different versions do not agree on masks.
@@ -97,6 +98,10 @@ pub(super) enum Ask {
     Codes,
     /// The patients of the cells that the answer implies.
     Implied,
+    /// Whether the recipient has had this answer, and how many patients have changed since.
+    Recall,
+    /// That answer, which has this many bytes.
+    Repeat(u32),
 }
 
 impl Call {
@@ -144,7 +149,7 @@ impl Call {
                 Ask::Noisy => kind == Kind::Table && !is_exact,
                 Ask::Train(..) => kind == Kind::Learning,
                 _ if !is_exact => false,
-                Ask::Profile(_) => true,
+                Ask::Profile(_) | Ask::Recall | Ask::Repeat(_) => true,
                 Ask::Kinds | Ask::Names(_) => kind != Kind::Learning,
                 _ if self.names.len() != columns() => false,
                 Ask::Cells | Ask::Flatten(_) => kind == Kind::Table,
@@ -239,6 +244,8 @@ impl Call {
                 numbers::SPREAD + (survey::SUMS + usize::from(*hospitals)) * REAL.numbers,
                 simplify,
             ),
+            Ask::Recall => (Recollection::NUMBERS, simplify),
+            Ask::Repeat(bytes) => (recall::length(*bytes), simplify),
             Ask::Codes => (self.numeric_columns(question) * codes::SLOTS, simplify),
             Ask::Implied => (self.implied_cells(question) * numbers::PEOPLE, simplify),
         }

@@ -32,8 +32,10 @@ pub(super) fn write(counts: &Counts, key: &Prf) -> Result<Vec<i128>, JobError> {
     let mut numbers = Numbers::default();
     numbers.count(counts.nobody);
     let measures = vec![Amounts::default(); counts.measures.len()];
-    let empty = Tally { measures, ..Tally::default() };
+    let mut empty = Tally { measures, ..Tally::default() };
     for cell in totals::cells(&counts.sizes()) {
+        // Otherwise the cells that keep their noise would be those without patients here.
+        counts.versions.mark(&cell, &mut empty);
         let tally = counts.cells.get(&cell).unwrap_or(&empty);
         numbers.people(&tally.people, key);
         numbers.count(tally.records);

@@ -3,6 +3,7 @@
 mod analyses;
 mod checks;
 mod parts;
+mod repetition;
 mod results;
 
 use std::collections::BTreeMap;
@@ -30,6 +31,7 @@ use crate::fit::Estimation;
 use crate::input::Profile;
 use crate::learning::{self, Learning, Step};
 use crate::observations::has_amounts;
+use crate::output::Output;
 use crate::query::Query;
 use crate::question::Kind;
 use crate::rules::Rules;
@@ -62,6 +64,8 @@ pub enum Progress {
     Lied(Vec<String>),
     /// The checked answer.
     Done(Box<Answer>),
+    /// The earlier answer of a [recalling](Combiner::recalling) combiner.
+    Repeated(Box<Output>),
 }
 
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -240,7 +244,13 @@ impl Combiner {
             let State { call, roster, .. } = &self.state;
             let length = call.length(&self.variables)?;
             match Sum::of(&call.masks(&self.terms, &self.query, roster)?, length, &replies) {
-                Added::Sum(sum) => self.learn_all(&sum.numbers())?,
+                Added::Sum(sum) => {
+                    let sum = sum.numbers();
+                    if let Some(progress) = self.repeat(&sum)? {
+                        return Ok(progress);
+                    }
+                    self.learn_all(&sum)?;
+                }
                 Added::Malformed(who) => liars = who,
                 Added::Doubt(inquiry) => self.state.inquiry = Some(inquiry),
                 Added::Implausible => return Err(impossible_sum()),
@@ -513,7 +523,8 @@ impl Combiner {
             }
             Ask::Record { .. } if sum[0] == 0 => known.is_recorded = true,
             Ask::Record { .. } => known.verdicts = None,
-            Ask::Testify(_) => return Err(impossible_sum()),
+            Ask::Recall => {}
+            Ask::Testify(_) | Ask::Repeat(_) => return Err(impossible_sum()),
         }
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! A hospital's side: replies with masked sums, and rejects requests outside the query.
 
 mod figures;
+mod repetition;
 
 use std::collections::BTreeMap;
 use std::mem::replace;
@@ -8,7 +9,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid_core::cell;
 use medveil_deid_core::study::Prf;
 use medveil_errors::phrase;
 use medveil_masks::Key;
@@ -20,20 +20,20 @@ use super::call::{Ask, Call, keys};
 use super::numbers::Numbers;
 use super::ranks::Ranges;
 use super::{Member, Terms, last_round};
-use super::{cells, clipping, guard, lives, names, noisy, per_hospital, training};
+use super::{cells, clipping, guard, lives, names, noisy, per_hospital, recall, training};
 use crate::cell_key::flatten::Contributions;
 use crate::counts::{Counts, grouped};
 use crate::design::Design;
 use crate::error::JobError;
-use crate::input::{Preparation, Profile, Records};
+use crate::input::{Preparation, Prepared, Profile, Records};
 use crate::learning::{self, Learning, Step};
 use crate::observations::{Names, Observations, are_amounts};
-use crate::people::fingerprint;
 use crate::quantiles::Ranked;
 use crate::query::Query;
 use crate::question::Kind;
 use crate::selection::{Released, Selection};
 use crate::steps;
+use crate::told::repetition::Basis;
 use crate::told::{self, Part, Told};
 use crate::variables::Variables;
 
@@ -77,6 +77,9 @@ pub struct Hospital {
     printed: figures::Cached,
     implied: figures::Cached,
     was_below_minimum: bool,
+    /// Its data behind the answer, if answers are repeated.
+    basis: Option<Basis>,
+    has_repeated: bool,
 }
 
 /// An analysis with its prepared records.
@@ -131,8 +134,8 @@ impl Hospital {
     ) -> Result<Hospital, JobError> {
         query.check_against(&terms.question)?;
         let (study, mut waiting) = (query, BTreeMap::new());
-        for (index, (query, records)) in (0..).zip(records.by_analysis(&study)?) {
-            let (tables, preparation) = records.prepare(&query, &key)?;
+        for (index, prepared) in (0..).zip(records.prepare_all(&study, &key)?) {
+            let Prepared { query, tables, preparation } = prepared;
             waiting.insert(index, Analysis { query, tables, preparation, has_agreed_units: false });
         }
         let Analysis { query, tables, preparation, .. } =
@@ -166,6 +169,8 @@ impl Hospital {
             printed: figures::Cached::default(),
             implied: figures::Cached::default(),
             was_below_minimum: false,
+            basis: None,
+            has_repeated: false,
         })
     }
 
@@ -182,8 +187,7 @@ impl Hospital {
     /// so an exact figure needs enough other patients, or none.
     #[must_use]
     pub fn with_released<'a>(mut self, ids: impl IntoIterator<Item = &'a str>) -> Hospital {
-        let ids = ids.into_iter().map(|id| fingerprint(&self.key, &cell::identity(id)));
-        self.released = Arc::new(ids.collect());
+        self.released = told::fingerprints(ids, &self.key);
         self
     }
 
@@ -376,13 +380,19 @@ impl Hospital {
                 self.was_below_minimum |= memory.compared.is_none() && parts.is_empty();
                 memory.compared = Some(told.answers() as u64);
                 let random = &mut self.masks.stream(&self.purpose(b"guard", call.round));
-                Ok(guard::write(&told, &parts, figures, rules, random))
+                let findings = guard::write(&told, &parts, figures, rules, random);
+                told.check().map(|()| findings)
             }
             Ask::Record { figures, is_held } => {
                 self.record_figures(call, (figures, *is_held), roster, memory)
             }
             Ask::Profile(length) if *length == Profile::length(&self.query) => {
                 Ok(self.preparation.profile(&self.query, &self.tables, &key)?.into_numbers())
+            }
+            Ask::Recall => Ok(self.recall()?.0.to_numbers()),
+            Ask::Repeat(bytes) => {
+                self.has_repeated = true;
+                Ok(recall::write(self.recall()?.1.as_ref(), *bytes))
             }
             Ask::Profile(_) | Ask::Testify(_) => Err(foreign_call()),
         }
@@ -401,7 +411,8 @@ impl Hospital {
         data.selection.released = self.released.clone();
         data.retain_levels(&self.levels);
         let (joint, told) = ((design, &call.names), self.told(&[])?);
-        let own = per_hospital::write(&self.query, data, joint, self.terms.rules, told)?;
+        let own = per_hospital::write(&self.query, data, joint, self.terms.rules, told.clone())?;
+        told.check()?;
         let (zeros, mut numbers) = (vec![0.0; own.len()], Numbers::default());
         for member in roster {
             numbers.amounts(if member.name == self.name { &own } else { &zeros })?;
@@ -462,6 +473,7 @@ impl Hospital {
                 &told,
                 shown.map(|((of, people), joint)| Part { of, people, joint: *joint }),
             )?;
+            self.record_basis()?;
         }
         Ok(vec![is_stale.into()])
     }

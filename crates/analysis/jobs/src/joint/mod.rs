@@ -14,6 +14,7 @@
 //! | rounds | for | module |
 //! |---|---|---|
 //! | types, units and attrition | all without noise | `input` |
+//! | whether an earlier answer is repeated | the same, if [asked](Combiner::recalling) | `recall` |
 //! | which predictors are amounts; the groups' names | all without declared groups | `names` |
 //! | the figures of every cell | a table | `cells`, or with noise `noisy` |
 //! | the counts by which a model is refused | a model | `numbers` |
@@ -47,6 +48,7 @@ mod noisy;
 mod numbers;
 pub(crate) mod per_hospital;
 mod ranks;
+mod recall;
 mod screening;
 mod survey;
 mod tabulating;
@@ -65,6 +67,7 @@ use crate::answer::Answer;
 use crate::doubt::Doubt;
 use crate::error::JobError;
 use crate::noise::Privacy;
+use crate::output::Reply;
 use crate::query::Query;
 use crate::question::{Kind, Question};
 use crate::rules::Rules;
@@ -136,6 +139,30 @@ pub fn run_releasing(
     hospitals: &mut [Hospital],
     doubts: &[Doubt],
 ) -> Result<Answer, JobError> {
+    match play(combiner_for(terms, hospitals, doubts)?, hospitals)? {
+        Reply::New(answer) => Ok(*answer),
+        Reply::Repeated(_) => unreachable!("only a recalling combiner repeats an answer"),
+    }
+}
+
+/// Like [`run_releasing`], unless the hospitals repeat an earlier answer. They must all be
+/// [recalling](Hospital::recalling).
+///
+/// # Errors
+/// As for [`run`].
+pub fn run_or_repeat(
+    terms: Terms,
+    hospitals: &mut [Hospital],
+    doubts: &[Doubt],
+) -> Result<Reply, JobError> {
+    play(combiner_for(terms, hospitals, doubts)?.recalling(), hospitals)
+}
+
+fn combiner_for(
+    terms: Terms,
+    hospitals: &[Hospital],
+    doubts: &[Doubt],
+) -> Result<Combiner, JobError> {
     let roster: Vec<Member> = hospitals.iter().map(Hospital::member).collect();
     let query = match hospitals.first() {
         Some(hospital) => hospital.study.clone(),
@@ -146,6 +173,11 @@ pub fn run_releasing(
         None => Combiner::for_query(terms, query, &roster)?,
     };
     combiner.release(doubts);
+    Ok(combiner)
+}
+
+fn play(mut combiner: Combiner, hospitals: &mut [Hospital]) -> Result<Reply, JobError> {
+    let roster: Vec<Member> = hospitals.iter().map(Hospital::member).collect();
     let mut memories = vec![Vec::new(); roster.len()];
     loop {
         let (call, mut replies) = (combiner.call(), BTreeMap::new());
@@ -162,7 +194,8 @@ pub fn run_releasing(
             Progress::Lied(_) => {
                 return Err(JobError::Protocol(phrase!("the masks do not cancel", "掩码未能抵消")));
             }
-            Progress::Done(answer) => return Ok(*answer),
+            Progress::Done(answer) => return Ok(Reply::New(answer)),
+            Progress::Repeated(output) => return Ok(Reply::Repeated(output)),
         }
     }
 }

@@ -29,23 +29,33 @@ pub(super) const TEXTS: &[Texts] = &[
         ],
     ),
     (
+        "job approve",
+        &[
+            ("about", "由另一人对照接收方已获得的全部内容，审核精确答复"),
+            ("after", "示例：\n  medveil job approve answer --key hospital.key --by 林医生"),
+            ("answer", "答复所在的文件夹"),
+            ("key", "生成该答复所用的密钥文件 [默认：你自己的密钥]"),
+            ("by", "你的姓名；不填则只显示接收方已获得的内容"),
+        ],
+    ),
+    (
         "job joint",
         &[
             ("about", "在本机上试算跨多家医院的问题：每个 DATA 是一家医院"),
             (
                 "after",
                 "示例：\
-                 \n  medveil job joint question.toml north/ south/ east/ --history university \
-                 --key \
-                 trial.key --out answer\n\n\
-                 各医院像在联盟中一样交换加掩码的合计。每家医院在 --history 文件夹中有各自的记录。",
+                 \n  medveil job joint question.toml north/ south/ east/ --recipient-name \
+                 university --key trial.key --out answer\n\n\
+                 各医院像在联盟中一样交换加掩码的合计。",
             ),
             ("question", "问题，TOML 或 JSON 格式"),
             ("data", "包含所需表的文件或文件夹"),
             ("out", "存放答复的文件夹"),
             (
                 "rules",
-                "披露规则：cell-key（加噪，需要 --key）、cms、essnet、datashield 或 opensafely",
+                "披露规则：cell-key 加噪；cms、essnet、datashield 和 opensafely 给出精确答复，\
+                 须由另一人批准",
             ),
             ("release", "审核后，即使存在这些疑点也放行答复，如 earlier 或 leverage"),
             (
@@ -53,8 +63,10 @@ pub(super) const TEXTS: &[Texts] = &[
                 "最高风险，如 0.05：每个数字至少须有其倒数那么多名患者 [默认：披露规则对应的风险]",
             ),
             ("case", "要求更多患者的情形：commercial、abroad、sensitive、has-records"),
-            ("told", "记录已告知该接收方内容的文件夹：两次答复不得合起来泄露某个人的信息"),
-            ("key", "数据持有方的密钥文件"),
+            ("recipient_name", "答复的接收方；答复会与该接收方已获得的全部内容对照"),
+            ("history", "存有此前答复记录的文件夹，将被导入台账；其名称即代表接收方"),
+            ("key", "数据持有方的密钥文件，台账保存在其旁边 [默认：你自己的密钥]"),
+            ("by", "你的姓名，用于精确答复的审核 [默认：登录名]"),
             ("budget", "该接收方在加噪答复上总共可用的 epsilon"),
         ],
     ),
@@ -65,7 +77,7 @@ pub(super) const TEXTS: &[Texts] = &[
             (
                 "after",
                 "示例：\
-                 \n  medveil job run question.toml hospital/ --history university \
+                 \n  medveil job run question.toml hospital/ --recipient-name university \
                  --key hospital.key \
                  --out answer\n\n\
                  文件夹中有 answer.json、answer.csv 和 answer.html。只交付此文件夹。",
@@ -75,7 +87,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("out", "存放答复的文件夹"),
             (
                 "rules",
-                "披露规则：cell-key（加噪，需要 --key）、cms、essnet、datashield 或 opensafely",
+                "披露规则：cell-key 加噪；cms、essnet、datashield 和 opensafely 给出精确答复，\
+                 须由另一人批准",
             ),
             ("release", "审核后，即使存在这些疑点也放行答复，如 earlier 或 leverage"),
             (
@@ -84,8 +97,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ),
             ("case", "要求更多患者的情形：commercial、abroad、sensitive、has-records"),
             ("budget", "该接收方在加噪答复上总共可用的 epsilon"),
-            ("told", "记录已告知该接收方内容的文件夹：两次答复不得合起来泄露某个人的信息"),
-            ("key", "数据持有方的密钥文件"),
+            ("recipient_name", "答复的接收方；答复会与该接收方已获得的全部内容对照"),
+            ("history", "存有此前答复记录的文件夹，将被导入台账；其名称即代表接收方"),
+            ("key", "数据持有方的密钥文件，台账保存在其旁边 [默认：你自己的密钥]"),
+            ("by", "你的姓名，用于精确答复的审核 [默认：登录名]"),
         ],
     ),
 ];

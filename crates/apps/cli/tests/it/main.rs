@@ -36,6 +36,7 @@ mod proofs;
 mod questions;
 #[cfg(feature = "node")]
 mod readers;
+mod recipient_lives;
 mod sources;
 mod stored;
 mod studies;

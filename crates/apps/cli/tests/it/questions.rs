@@ -51,7 +51,12 @@ fn a_case_raises_the_fewest_patients_and_the_answer_says_why() {
     let bytes: Vec<u8> = question.encode_utf16().flat_map(u16::to_le_bytes).collect();
     std::fs::write(home.path("q.toml"), bytes).unwrap();
     let ask = |out: &str, case: &[&str]| {
-        home.ok(&[&["job", "run", "q.toml", "visits.csv", "--out", out], case].concat());
+        home.ok(&[
+            &["job", "run", "q.toml", "visits.csv", "--out", out],
+            &["--rules", "cms"][..],
+            case,
+        ]
+        .concat());
         serde_json::from_str::<Value>(&home.text(&format!("{out}/answer.json"))).unwrap()
     };
     let plain = ask("plain", &[]);
@@ -78,7 +83,7 @@ fn of_two_concurrent_runs_one_is_doubted_until_the_owner_releases_it() {
         home.write(&file, format!("{model}\nwhere = [{{ column = 'age', from = {first} }}]"));
         home.run(&[&["job", "run", &file, "visits.csv", "--out", &out], options].concat())
     };
-    let history = ["--history", "told", "--key", "k.key"];
+    let history = ["--history", "told", "--key", "k.key", "--rules", "cms"];
     let runs = std::thread::scope(|scope| {
         let runs = ["0", "1"].map(|first| scope.spawn(move || (first, ask(first, &history))));
         runs.map(|run| run.join().unwrap())
@@ -88,8 +93,104 @@ fn of_two_concurrent_runs_one_is_doubted_until_the_owner_releases_it() {
     assert!(said.code == Some(1) && said.stderr.contains("--release earlier"), "{}", said.all());
     let said = ask(first, &[&history[..], &["--release", "earlier"]].concat());
     assert!(said.code == Some(0) && said.stderr.contains("released despite"), "{}", said.all());
-    let said = ask("2", &["--rules", "cell-key"]);
-    assert!(said.code == Some(2) && said.stderr.contains("needs --key"), "{}", said.all());
+}
+
+/// A clinic with 300 patients, and a query for their mean.
+fn clinic() -> Home {
+    let home = Home::new();
+    export(&home, 300);
+    home.write(
+        "q.toml",
+        "kind = 'table'\ntitle = 't'\nfrom = 'visits'\nmeasure = [{ column = 'hba1c' }]",
+    );
+    home
+}
+
+fn export(home: &Home, patients: usize) {
+    let rows = (0..patients).map(|n| {
+        format!("P{n:07},{},{:.2}\n", ["F", "M"][n % 2], 5.0 + (n * 37 % 301) as f64 / 100.0)
+    });
+    home.write("visits.csv", format!("patient_id,sex,hba1c\n{}", String::from_iter(rows)));
+}
+
+fn ask(home: &Home, out: &str, options: &[&str]) -> crate::Said {
+    home.run(&[&["job", "run", "q.toml", "visits.csv", "--json", "--out", out], options].concat())
+}
+
+#[test]
+fn without_any_option_an_answer_has_noise_and_is_repeated_after_a_withdrawal() {
+    let home = clinic();
+    assert_eq!(ask(&home, "first", &[]).json()["repeated"], false);
+    assert!(
+        home.text("first/answer.json").contains("cell-key")
+            && !home.path("first/NOTICE.txt").exists()
+    );
+    export(&home, 299);
+    let said = ask(&home, "second", &[]).json();
+    assert!(
+        said["repeated"] == true && home.read("first/answer.csv") == home.read("second/answer.csv")
+    );
+    let date = format!("given on {}", said["given"].as_str().unwrap());
+    assert!(
+        ["NOTICE.txt", "answer.html"]
+            .iter()
+            .all(|file| home.text(&format!("second/{file}")).contains(&date))
+    );
+    assert_eq!(ask(&home, "other", &["--recipient-name", "Harbour"]).json()["repeated"], false);
+}
+
+#[test]
+fn an_exact_answer_awaits_a_second_person_who_sees_the_account() {
+    let home = clinic();
+    let exact = ["--rules", "cms", "--key", "k.key", "--recipient-name", "River", "--by", "Lin"];
+    assert_eq!(ask(&home, "a", &exact).json()["awaits_review"], true);
+    let is_marked = || {
+        ["NOTICE.txt", "answer.html"]
+            .map(|file| home.text(&format!("a/{file}")).contains("Not approved"))
+    };
+    let approve =
+        |by: &[&str]| home.run(&[&["job", "approve", "a", "--key", "k.key"], by].concat());
+    assert!(approve(&[]).stdout.contains("exact (cms), awaits review"));
+    assert_eq!(approve(&["--by", "LIN"]).code, Some(1));
+    assert_eq!(is_marked(), [true; 2]);
+
+    assert_eq!(approve(&["--by", "Wu"]).code, Some(0));
+    assert_eq!(is_marked(), [false; 2]);
+    assert_eq!(ask(&home, "again", &exact).json()["awaits_review"], false);
+    assert!(home.text("again/NOTICE.txt").contains("Wu has approved"));
+}
+
+#[test]
+fn an_exact_answer_does_not_show_the_patient_whom_a_release_lacks() {
+    let home = clinic();
+    export(&home, 299);
+    home.confirm(&["visits.csv"], "d.toml");
+    let river = ["--key", "k.key", "--recipient-name", "River"];
+    home.ok(&[
+        &["deid", "visits.csv", "--schema", "d.toml", "--study", "s", "--out", "r"][..],
+        &river,
+    ]
+    .concat());
+    export(&home, 300);
+    for command in ["run", "joint"] {
+        let run = ["job", command, "q.toml", "visits.csv", "--rules", "cms", "--out", command];
+        home.ok(&[&run[..], &river].concat());
+        assert!(home.text(&format!("{command}/answer.csv")).contains("earlier"), "{command}");
+    }
+}
+
+#[test]
+fn lost_answers_stop_the_next_until_a_person_accepts_the_loss() {
+    let home = clinic();
+    let key = ["--key", "k.key"];
+    ask(&home, "first", &key);
+    for lost in ["k.key.studies/answers", "k.key.studies"] {
+        std::fs::remove_dir_all(home.path(lost)).unwrap();
+        let said = ask(&home, "second", &key);
+        assert!(said.code == Some(1) && said.stderr.contains("--accept-loss"), "{}", said.all());
+    }
+    home.ok(&["recipients", "--key", "k.key", "--accept-loss", "--by", "Lin"]);
+    assert_eq!(ask(&home, "second", &key).code, Some(0));
 }
 
 #[cfg(unix)]
@@ -104,6 +205,7 @@ fn the_worked_example_prints_what_the_manual_shows() {
         let (home, script) = (Home::new(), program + &blocks("sh\n").collect::<String>());
         let mut shell = std::process::Command::new("sh");
         shell.args(["-ec", &script]).env("PROGRAM", env!("CARGO_BIN_EXE_medveil"));
+        shell.env("XDG_STATE_HOME", home.state.path());
         let said = crate::Said::from(shell.current_dir(home.path("")).output().unwrap());
         assert_eq!(said.code, Some(0), "{}", said.all());
         let printed = blocks("text\n").filter(|shown| said.stderr.contains(shown));

@@ -4,19 +4,15 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use medveil_errors::message;
-use medveil_jobs::{Answer, Kind, Query, TEMPLATES, Told};
-use medveil_run::Stage;
-use medveil_steward::command::{job, total_size};
+use medveil_jobs::{Query, TEMPLATES};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
-use medveil_steward::signals::interruptible;
 use serde_json::json;
 
 use super::consortium::job::question::AnyQuestion;
-use super::job_args::{RunJobArgs, patients_key};
-use super::job_failure::{failed, held_or_failed};
-use super::job_joint::{self, Site};
-use super::omop::shares::Statement;
+use super::job_approval::{self, ApproveArgs};
+use super::job_args::RunJobArgs;
+use super::job_run::{self, Hospitals};
 
 /// The commands of `medveil job`.
 #[derive(Subcommand, Debug)]
@@ -38,18 +34,20 @@ pub enum JobCommand {
     },
     /// Simulate a federated query on this machine; each DATA is one hospital
     #[command(after_help = "Example:\
-                            \n  medveil job joint question.toml north/ south/ east/ --history \
-                            university --key trial.key --out answer\n\n\
-                            The hospitals exchange masked sums, as in a consortium. Each has its \
-                            own record in the folder of --history.")]
+                            \n  medveil job joint question.toml north/ south/ east/ \
+                            --recipient-name university --key trial.key --out answer\n\n\
+                            The hospitals exchange masked sums, as in a consortium.")]
     Joint(Box<RunJobArgs>),
     /// Run a query on local data, with disclosure control
     #[command(after_help = "Example:\
-                            \n  medveil job run question.toml hospital/ --history university --key \
-                            hospital.key --out answer\n\n\
+                            \n  medveil job run question.toml hospital/ --recipient-name \
+                            university --key hospital.key --out answer\n\n\
                             The folder has answer.json, answer.csv and answer.html. Hand over only \
                             this folder.")]
     Run(Box<RunJobArgs>),
+    /// Review an exact answer beside all that its recipient has, as a second person
+    #[command(after_help = "Example:\n  medveil job approve answer --key hospital.key --by Lin")]
+    Approve(ApproveArgs),
     /// The commands for a consortium.
     #[command(flatten)]
     Consortium(super::consortium::job::Command),
@@ -72,7 +70,7 @@ pub fn run(command: &JobCommand, console: &Console) -> Result<(), Failure> {
             })?;
             console.print(text.trim_end())
         }
-        JobCommand::Joint(args) => answer_jointly(args, console),
+        JobCommand::Joint(args) => job_run::run(args, Hospitals::Several, console),
         JobCommand::Check { question, json } => {
             let question = AnyQuestion::read(question)?;
             let words = question.in_words();
@@ -81,7 +79,8 @@ pub fn run(command: &JobCommand, console: &Console) -> Result<(), Failure> {
             }
             console.print(console.text(&words.en, &words.zh))
         }
-        JobCommand::Run(args) => answer(args, console),
+        JobCommand::Run(args) => job_run::run(args, Hospitals::One, console),
+        JobCommand::Approve(args) => job_approval::run(args, console),
         JobCommand::Consortium(command) => super::consortium::job::run(command, console),
     }
 }
@@ -101,113 +100,4 @@ pub(super) fn read(path: &std::path::Path) -> Result<Query, Failure> {
             path.display()
         ))),
     }
-}
-
-fn answer_jointly(args: &RunJobArgs, console: &Console) -> Result<(), Failure> {
-    let query = read(&args.question)?;
-    let _lock = args.told.as_deref().map(Told::lock).transpose().map_err(failed)?;
-    in_rounds(args, &query, &Site::each(args)?, console)
-}
-
-/// Answers by the rounds of hospitals and a combiner.
-fn in_rounds(
-    args: &RunJobArgs,
-    query: &Query,
-    sites: &[Site],
-    console: &Console,
-) -> Result<(), Failure> {
-    // The hospitals record the answer themselves, so its folder must be certain before.
-    let stage = Stage::new(&args.out, &args.data, args.overwrite).map_err(Failure::unusable)?;
-    let (mut answer, earlier) = job_joint::answer(args, query, sites, console)?;
-    answer.strength = args.strength();
-    write(args, &stage, &answer, query, console)?;
-    stage.publish().map_err(Failure::unusable)?;
-    summary(args, &answer, earlier, console)
-}
-
-fn answer(args: &RunJobArgs, console: &Console) -> Result<(), Failure> {
-    let query = read(&args.question)?;
-    let _lock = args.told.as_deref().map(Told::lock).transpose().map_err(failed)?;
-    if query.question.privacy.is_some() || query.question.kind == Kind::Learning {
-        return in_rounds(args, &query, &[Site::one(args)?], console);
-    }
-    let key = patients_key(args)?;
-    let told = Site::one(args)?.history(&key).map_err(failed)?.releasing(&args.release);
-
-    let cancelled = interruptible();
-    let bar = console.progress(total_size(&args.data));
-    let progress = |bytes| bar.inc(bytes);
-    let job = job(&args.run, &cancelled, &progress);
-    let answer = query
-        .read(&args.data, &job)
-        .and_then(|records| Answer::for_query(&query, records, &key, args.applied(), &told));
-    bar.finish_and_clear();
-    let mut answer = answer.map_err(held_or_failed)?;
-    answer.strength = args.strength();
-
-    let stage = Stage::new(&args.out, &args.data, args.overwrite).map_err(Failure::unusable)?;
-    write(args, &stage, &answer, &query, console)?;
-    if args.told.is_some() {
-        told.add(&answer).map_err(failed)?;
-    }
-    stage.publish().map_err(Failure::unusable)?;
-    summary(args, &answer, told.answers(), console)
-}
-
-fn write(
-    args: &RunJobArgs,
-    stage: &Stage,
-    answer: &Answer,
-    query: &Query,
-    console: &Console,
-) -> Result<(), Failure> {
-    for (name, text) in [
-        ("answer.json", answer.to_json()),
-        ("answer.csv", answer.to_csv()),
-        ("answer.html", answer.to_html(&query.question, console.language())),
-    ] {
-        std::fs::write(stage.path().join(name), text).map_err(Failure::unusable)?;
-    }
-    let shares = Statement::of_folders(&args.data)?;
-    shares.note(console);
-    shares.add_to_answer(stage.path())
-}
-
-/// Says what was answered. `earlier` is the number of earlier answers.
-fn summary(
-    args: &RunJobArgs,
-    answer: &Answer,
-    earlier: usize,
-    console: &Console,
-) -> Result<(), Failure> {
-    let (shown, hidden) = answer.count_figures();
-    for words in answer.doubts().iter().map(|doubt| answer.explain(*doubt)) {
-        console.note(console.text(
-            &format!("released despite a doubt: {}", words.en),
-            &format!("已放行，但存在疑点：{}", words.zh),
-        ));
-    }
-    if args.json {
-        return console.json(&json!({
-            "out": args.out,
-            "answer": answer.digest(),
-            "shown": shown,
-            "hidden": hidden,
-            "earlier": earlier,
-        }));
-    }
-    for line in answer.to_text(console.language()).lines() {
-        console.note(line);
-    }
-    console.note(console.text(
-        &format!("{shown} figures shown, {hidden} hidden: {}", args.out.display()),
-        &format!("公开 {shown} 项数字，隐藏 {hidden} 项：{}", args.out.display()),
-    ));
-    if args.told.is_none() {
-        console.note(console.text(
-            "earlier answers were not compared: name a folder for this recipient with --history",
-            "未与此前的答复对照：请用 --history 为该接收方指定一个记录文件夹",
-        ));
-    }
-    Ok(())
 }

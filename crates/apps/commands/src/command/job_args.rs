@@ -4,12 +4,9 @@ use std::path::PathBuf;
 
 use clap::Args;
 use medveil_custodian::joint::strength;
-use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_jobs::{CELL_KEY, Doubt, PRESETS, Rules, Strength};
 use medveil_ledger::answer_rules::Circumstance;
 use medveil_steward::args::RunArgs;
-use medveil_steward::command::read_key;
-use medveil_steward::failure::Failure;
 
 use super::consortium::arguments::millionths;
 
@@ -24,8 +21,9 @@ pub struct RunJobArgs {
     /// The folder for the answer
     #[arg(long)]
     pub out: PathBuf,
-    /// The disclosure rules: cell-key (noise; needs --key), cms, essnet, datashield or opensafely
-    #[arg(long, default_value = "cms", value_parser = parse_rules)]
+    /// The disclosure rules: cell-key adds noise; cms, essnet, datashield and opensafely give exact
+    /// answers, which a second person must approve
+    #[arg(long, default_value = "cell-key", value_parser = parse_rules)]
     pub rules: Rules,
     /// The maximum risk, such as 0.05; each figure needs at least 1/RISK patients [default: from
     /// the rules]
@@ -34,12 +32,18 @@ pub struct RunJobArgs {
     /// Circumstances that raise the minimum cell size: commercial, abroad, sensitive, has-records
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_circumstance)]
     pub case: Vec<Circumstance>,
-    /// The folder with the recipient's query history, used to prevent differencing attacks
-    #[arg(long = "history", value_name = "DIR", requires = "key")]
-    pub told: Option<PathBuf>,
-    /// The key file of the data's owner
+    /// Who gets the answer. It is compared with all that this recipient has
+    #[arg(long, value_name = "NAME")]
+    pub recipient_name: Option<String>,
+    /// A folder with earlier answers, which are read in. Its name stands for the recipient
+    #[arg(long, value_name = "DIR", requires = "key")]
+    pub history: Option<PathBuf>,
+    /// The key file of the data's owner, beside which the accounts are kept [default: your own]
     #[arg(long, value_name = "FILE")]
     pub key: Option<PathBuf>,
+    /// Your name, for the review of an exact answer [default: your login name]
+    #[arg(long, value_name = "NAME")]
+    pub by: Option<String>,
     /// The recipient's total epsilon for differentially private answers
     #[arg(long, value_name = "EPSILON", default_value = "10", value_parser = parse_budget)]
     pub budget: f64,
@@ -97,19 +101,4 @@ fn parse_doubt(name: &str) -> Result<Doubt, String> {
 fn parse_budget(text: &str) -> Result<f64, String> {
     let budget = text.parse().ok().filter(|budget: &f64| (0.0..=1e6).contains(budget));
     budget.ok_or_else(|| "a budget is a number from 0 to 1000000".to_owned())
-}
-
-/// The key of the patients' fingerprints.
-pub(super) fn patients_key(args: &RunJobArgs) -> Result<Prf, Failure> {
-    let key = match &args.key {
-        Some(path) => read_key(path)?,
-        None if args.rules.is_noisy() => {
-            return Err(Failure::unusable(
-                "`--rules cell-key` needs --key, the secret of its noise",
-            ));
-        }
-        // Without a record nobody compares fingerprints, so any key does.
-        None => MasterKey::from_bytes([0; 32]),
-    };
-    Ok(Study::new(&key, "answers", Suite::International, None).prf(&["patients"]))
 }

@@ -2,49 +2,36 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_deid_core::study::Prf;
 use medveil_jobs::joint::{self, Hospital, MOST_HOSPITALS, Terms};
-use medveil_jobs::{Answer, JobError, Query, Told};
+use medveil_jobs::{JobError, Query, Reply};
 use medveil_steward::command::{job, random, total_size};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use medveil_steward::signals::interruptible;
 
-use super::job_args::{RunJobArgs, patients_key};
+use super::job_account::Recipient;
+use super::job_args::RunJobArgs;
 use super::job_failure::{failed, held_or_failed};
 
 /// A hospital on this machine.
 pub(super) struct Site {
     name: String,
     data: Vec<PathBuf>,
-    told: Option<PathBuf>,
+    /// The folder for its record of the answer.
+    pub(super) told: PathBuf,
     /// The other folders with answers about its patients.
     others: Vec<PathBuf>,
 }
 
 impl Site {
     /// One hospital with all the data.
-    pub(super) fn one(args: &RunJobArgs) -> Result<Site, Failure> {
-        // `job joint` keeps a folder for each hospital, and these share the history and the budget.
-        let mut others = Vec::new();
-        if let Some(folder) = &args.told {
-            let fail = |error| Failure::unusable(format!("{}: {error}", folder.display()));
-            for entry in std::fs::read_dir(folder).map_err(fail)? {
-                others.extend(Some(entry.map_err(fail)?.path()).filter(|path| path.is_dir()));
-            }
-        }
-        let (data, told) = (args.data.clone(), args.told.clone());
-        Ok(Site { name: "hospital".to_owned(), data, told, others })
-    }
-
-    /// Its earlier answers to the recipient.
-    pub(super) fn history(&self, key: &Prf) -> Result<Told, JobError> {
-        let read = |folder| Told::read_with(folder, &self.others, key);
-        self.told.as_deref().map_or_else(|| Ok(Told::default()), read)
+    pub(super) fn one(args: &RunJobArgs, recipient: &Recipient) -> Result<Site, Failure> {
+        let (told, others) = recipient.folders(None)?;
+        Ok(Site { name: "hospital".to_owned(), data: args.data.clone(), told, others })
     }
 
     /// A hospital for each input. It is called as its folder, or as the folder of its file.
-    pub(super) fn each(args: &RunJobArgs) -> Result<Vec<Site>, Failure> {
+    pub(super) fn each(args: &RunJobArgs, recipient: &Recipient) -> Result<Vec<Site>, Failure> {
         if args.data.len() > MOST_HOSPITALS {
             return Err(Failure::unusable(format!("at most {MOST_HOSPITALS} hospitals take part")));
         }
@@ -61,22 +48,20 @@ impl Site {
                 let problem = format!("another hospital is called `{name}`: give each its folder");
                 return Err(fail(&problem));
             }
-            let told = args.told.as_ref().map(|told| told.join(&name));
-            let others = Vec::from_iter(args.told.clone());
+            let (told, others) = recipient.folders(Some(&name))?;
             sites.push(Site { name, data: vec![path.clone()], told, others });
         }
         Ok(sites)
     }
 }
 
-/// The answer, and the most earlier answers that a hospital has given.
+/// The reply, and the name of its entry in the hospitals' records.
 pub(super) fn answer(
-    args: &RunJobArgs,
-    query: &Query,
+    (args, query): (&RunJobArgs, &Query),
+    recipient: &Recipient,
     sites: &[Site],
     console: &Console,
-) -> Result<(Answer, usize), Failure> {
-    let key = patients_key(args)?;
+) -> Result<(Reply, String), Failure> {
     let (rules, budget) = (args.applied(), Some(args.budget));
     let terms =
         Terms { job: *random()?, question: query.question.clone(), rules, least: 1, budget };
@@ -84,28 +69,28 @@ pub(super) fn answer(
     let bar = console.progress(total_size(&args.data));
     let progress = |bytes| bar.inc(bytes);
     let job = job(&args.run, &cancelled, &progress);
-    let (mut hospitals, mut earlier) = (Vec::new(), 0);
-    for site @ Site { name, data, told, others } in sites {
+
+    let (mut hospitals, names) =
+        (Vec::new(), Vec::from_iter(sites.iter().map(|own| own.name.clone())));
+    for Site { name, data, told, others } in sites {
         let named = |error| match error {
             JobError::Data(_) => failed(error),
             _ if sites.len() == 1 => failed(error),
             _ => failed(JobError::At { hospital: name.clone(), error: Box::new(error) }),
         };
-        earlier = earlier.max(site.history(&key).map_err(named)?.answers());
         let records = query.read(data, &job).map_err(named)?;
-        let (seed, told) = (random()?, told.clone());
-        let hospital = Hospital::for_query(
-            terms.clone(),
-            query.clone(),
-            name,
-            &seed,
-            records,
-            key.clone(),
-            told,
-        );
-        hospitals.push(hospital.map_err(named)?.with_other_histories(others.clone()));
+        let released = recipient.released(args, &records)?;
+        let (seed, key, told) = (random()?, recipient.key.clone(), Some(told.clone()));
+        let hospital =
+            Hospital::for_query(terms.clone(), query.clone(), name, &seed, records, key, told)
+                .and_then(|hospital| hospital.recalling(&names, &args.release))
+                .map_err(named)?
+                .with_released(released.iter().map(String::as_str));
+        hospitals.push(hospital.with_other_histories(others.clone()));
     }
     bar.finish_and_clear();
-    let answer = joint::run_releasing(terms, &mut hospitals, &args.release);
-    Ok((answer.map_err(held_or_failed)?, earlier))
+
+    let entry = hex::encode(terms.job);
+    let reply = joint::run_or_repeat(terms, &mut hospitals, &args.release);
+    Ok((reply.map_err(held_or_failed)?, entry))
 }

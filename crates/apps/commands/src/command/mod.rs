@@ -3,9 +3,12 @@
 pub mod consortium;
 pub(crate) mod extension;
 pub mod job;
+mod job_account;
+mod job_approval;
 mod job_args;
 pub mod job_failure;
 mod job_joint;
+mod job_run;
 pub mod omop;
 pub mod outbreaks;
 pub mod pacs;

@@ -36,6 +36,10 @@ impl Job {
     /// The first edition of the ledger's rules in which answers can be held.
     pub const REVIEW_RULES: u64 = 3;
 
+    /// The first rules under which hospitals repeat answers, and hold each new exact one. Every
+    /// member then runs a program that knows those rounds.
+    pub const ACCOUNT_RULES: u64 = 6;
+
     /// Whether the answer awaits the votes of the [`awaited`](Job::awaited) hospitals.
     pub fn is_held(&self) -> bool {
         self.round > 0 && self.due_ms.is_none() && self.end.is_none()

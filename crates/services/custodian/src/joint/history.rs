@@ -4,8 +4,9 @@ use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::study::{Prf, Suite};
-use medveil_jobs::Told;
+use medveil_jobs::{LOST, Output, Told};
 use medveil_ledger::state::job::{Job, JobEnd, JobFault};
+use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::{Digest, OrganisationId, RequestId};
 use medveil_protocol::{SmallSelections, build};
 
@@ -13,16 +14,22 @@ use super::folder::{entries, read, write};
 use super::seal::random;
 use super::{Part, Stop};
 use crate::custodian::Custodian;
-use crate::error::CustodianError;
+use crate::error::{CustodianError, file_fault};
 use crate::files::remove;
 use crate::interrupt::Interrupt;
-use crate::ledger::Ledger;
+use crate::ledger::{Ledger, at};
 use crate::vault::Vault;
 
 const TOLD: &str = "told";
 
 /// A recipient's subfolder with an empty file `HEIGHT-JOB` for each selection below the minimum.
 const SMALL: &str = "small";
+
+/// The ending of an answer that is stored before the ledger has taken it.
+const UNSENT: &str = "unsent";
+
+/// The ending of the entry of a job that has repeated an earlier answer, or whose loss is noted.
+const SETTLED: &str = "settled";
 
 /// The most jobs that are listed for one recipient.
 const LISTED: usize = 20;
@@ -64,6 +71,27 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok((Prf::new(Suite::International, key), self.history(part.grant.request.organisation)))
     }
 
+    /// Whether a job repeats earlier answers, and holds exact ones. That changes its rounds, so it
+    /// follows the rules under which its first hospital has joined.
+    pub(super) fn keeps_accounts(&self, part: &Part) -> Result<bool, CustodianError> {
+        let height = part.job.joined.values().map(|joined| joined.cohort_at).min();
+        let parameters = at::<Parameters>(&self.ledger, &(), height.unwrap_or(u64::MAX))?;
+        Ok(parameters.is_some_and(|found| found.value.rules >= Job::ACCOUNT_RULES))
+    }
+
+    /// Where the combiner stores a new answer, and the day of that answer.
+    pub(super) fn to_keep(&self, part: &Part) -> Result<(PathBuf, String), CustodianError> {
+        let entry = self.entry(part.id, part.job.attempt, part.grant.request.organisation);
+        let time = chrono::DateTime::from_timestamp_millis(self.ledger.tip()?.time_ms as i64);
+        Ok((entry.with_extension(UNSENT), time.unwrap_or_default().date_naive().to_string()))
+    }
+
+    /// Notes that an attempt only repeats an answer, so that it needs no entry.
+    pub(super) fn note_repetition(&self, part: &Part) -> Result<(), CustodianError> {
+        let entry = self.entry(part.id, part.job.attempt, part.grant.request.organisation);
+        write(&entry.with_extension(SETTLED), &[])
+    }
+
     /// The id under which an attempt is masked and recorded.
     pub(super) fn attempt_id(&self, id: RequestId, attempt: u32) -> Digest {
         let parts = [&self.ledger.chain().0[..], &id.0, &attempt.to_be_bytes()];
@@ -101,6 +129,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         let Some(joined) = job.joined.get(&self.ledger.organisation()) else { return Ok(()) };
+        if matches!(job.end, Some(JobEnd::Answered(_))) {
+            self.settle_answer(id, job, recipient)?;
+        }
         match job.end {
             Some(JobEnd::Answered(_)) if job.is_released() => {
                 // An entry that stays marked as held only causes another review.
@@ -114,6 +145,56 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Makes a delivered answer repeatable, or notes that this hospital has lost its record. A
+    /// restored node meets each job again that was granted after its backup.
+    fn settle_answer(
+        &self,
+        id: RequestId,
+        job: &Job,
+        recipient: OrganisationId,
+    ) -> Result<(), CustodianError> {
+        let (folder, entry) = (self.history(recipient), self.entry(id, job.attempt, recipient));
+        let unsent = entry.with_extension(UNSENT);
+        if unsent.exists() {
+            let name = self.attempt_id(id, job.attempt).to_string();
+            std::fs::rename(&unsent, Output::path(&folder, &name)).map_err(file_fault(&unsent))?;
+        }
+
+        let (settled, lost) = (entry.with_extension(SETTLED), folder.join(LOST));
+        if settled.exists() || !job.hospitals.contains_key(&self.ledger.organisation()) {
+            return Ok(());
+        }
+        if !entry.with_extension("told").exists() {
+            tracing::warn!(
+                job = %id,
+                %recipient,
+                "the record of an answer is lost, so the recipient's next one is held for review"
+            );
+            write(&lost, &[])?;
+            return write(&settled, &[]);
+        }
+        // The reviewers of a job that was held for the loss have accepted it.
+        if job.is_released() && entry.with_extension(LOST).exists() {
+            remove(&lost)?;
+            remove(&entry.with_extension(LOST))?;
+        }
+        Ok(())
+    }
+
+    /// Notes that an attempt begins while answers are missing, and so will be held for that.
+    pub(super) fn note_loss(&self, part: &Part) -> Result<(), CustodianError> {
+        let recipient = part.grant.request.organisation;
+        if !self.history(recipient).join(LOST).exists() {
+            return Ok(());
+        }
+        write(&self.entry(part.id, part.job.attempt, recipient).with_extension(LOST), &[])
+    }
+
+    /// The path of an attempt's files in the recipient's folder, without an ending.
+    fn entry(&self, id: RequestId, attempt: u32, recipient: OrganisationId) -> PathBuf {
+        self.history(recipient).join(self.attempt_id(id, attempt).to_string())
     }
 
     fn history(&self, recipient: OrganisationId) -> PathBuf {

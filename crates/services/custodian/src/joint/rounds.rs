@@ -8,11 +8,12 @@ use std::path::PathBuf;
 
 use medveil_deid_core::detect::Language;
 use medveil_jobs::joint::{Combiner, Hospital, Member, Progress, Terms};
-use medveil_jobs::{Answer, Query};
+use medveil_jobs::{Answer, Output, Query};
 use medveil_ledger::action::{Combined, JobCombine, JobShare};
-use medveil_ledger::state::job::JobFault;
+use medveil_ledger::state::job::{Answered, JobFault};
 use medveil_ledger::{Action, Digest, OrganisationId, ReleaseId};
-use serde_json::json;
+use medveil_report::Words;
+use serde_json::{Value, json};
 
 use super::folder::{message_file, read, write};
 use super::parcel::Parcel;
@@ -92,14 +93,46 @@ impl Part {
         Ok(Some(message))
     }
 
-    /// Writes the answer, sealed to the requester. One that a guard doubts is held.
-    fn answer(&self, terms: &Terms, mut answer: Answer) -> Result<Combined, CustodianError> {
-        let job = &self.job;
+    /// Writes a new answer, sealed to the requester, and stores it at `kept` to be repeated. One
+    /// that a guard doubts is held.
+    fn answer(
+        &self,
+        terms: &Terms,
+        mut answer: Answer,
+        (kept, day): (PathBuf, String),
+    ) -> Result<Combined, CustodianError> {
         answer.strength = self.strength(terms.rules.name);
-        let check = json!({
+        let output = Output::new(&answer, &terms.question, day);
+        let mut check = self.check(terms, &output);
+        check["reviewed"] = (!answer.doubts().is_empty()).into();
+        let Some((parcel, answered)) = self.seal(&output, &[], &check)? else {
+            return Ok(Combined::NoAnswer(JobFault::TooLarge));
+        };
+        if terms.question.privacy.is_none() {
+            write(&kept, &output.to_bytes())?;
+        }
+        match answer.doubts() {
+            [] => Ok(Combined::Answer(answered)),
+            _ => self.hold(parcel, answered, &answer),
+        }
+    }
+
+    /// Writes an answer that the recipient has had before. It tells nothing new, so nobody reviews
+    /// it again.
+    fn repeat(&self, terms: &Terms, output: &Output) -> Result<Combined, CustodianError> {
+        let mut check = self.check(terms, output);
+        check["given"] = output.day.as_str().into();
+        let sealed = self.seal(output, &[output.repetition()], &check)?;
+        Ok(sealed.map_or(Combined::NoAnswer(JobFault::TooLarge), |own| Combined::Answer(own.1)))
+    }
+
+    /// The rules that were applied, and to whose data.
+    fn check(&self, terms: &Terms, output: &Output) -> Value {
+        let job = &self.job;
+        json!({
             "job": self.id,
             "question": self.grant.request.ask.query,
-            "answer": answer.digest(),
+            "answer": output.digest(),
             "rules": terms.rules,
             "circumstances": job.circumstances,
             "epsilon": terms.question.spend().map_or(0, |(epsilon, _)| epsilon),
@@ -108,25 +141,31 @@ impl Part {
             "combiner": job.combiner,
             "attempt": job.attempt,
             "rounds": job.round,
-            "reviewed": !answer.doubts().is_empty(),
-        });
+            "reviewed": false,
+        })
+    }
+
+    /// Writes the parcel for the requester. Returns `None` if it is too large.
+    fn seal(
+        &self,
+        output: &Output,
+        notices: &[Words],
+        check: &Value,
+    ) -> Result<Option<(Parcel, Answered)>, CustodianError> {
         let parcel = Parcel {
             salt: Digest(*random()?),
-            answer: answer.to_json(),
-            csv: answer.to_csv(),
-            report_en: answer.to_html(&terms.question, Language::En),
-            report_zh: answer.to_html(&terms.question, Language::Zh),
+            answer: output.json.clone(),
+            csv: output.csv.clone(),
+            report_en: output.page(Language::En, notices),
+            report_zh: output.page(Language::Zh, notices),
             check: format!("{check:#}\n"),
         };
-        let (sealed, answered) = parcel.seal(self.id, job.reader)?;
+        let (sealed, answered) = parcel.seal(self.id, self.job.reader)?;
         if sealed.len() > MAX_MESSAGE {
-            return Ok(Combined::NoAnswer(JobFault::TooLarge));
+            return Ok(None);
         }
         write(&self.folder.answer(answered.message), &sealed)?;
-        match answer.doubts() {
-            [] => Ok(Combined::Answer(answered)),
-            _ => self.hold(parcel, answered, &answer),
-        }
+        Ok(Some((parcel, answered)))
     }
 }
 
@@ -159,6 +198,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let mut memory = read(&path)?.unwrap_or_default();
         let reply = hospital.reply(&roster, &call, &mut memory).map_err(|it| part.leave(&it))?;
         write(&path, &memory)?;
+        if hospital.has_repeated() {
+            self.note_repetition(part)?;
+        } else if round == 1 && hospital.is_recalling() {
+            self.note_loss(part)?;
+        }
         if hospital.was_below_minimum() {
             self.note_small(part.id, part.grant.request.organisation, secrets.joined.cohort_at)?;
         }
@@ -198,7 +242,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 JobFault::Question => JobFault::NoSolution,
                 fault => fault,
             }),
-            Ok(Progress::Done(answer)) => part.answer(&terms, *answer)?,
+            Ok(Progress::Done(answer)) => part.answer(&terms, *answer, self.to_keep(part)?)?,
+            Ok(Progress::Repeated(output)) => part.repeat(&terms, &output)?,
             Ok(Progress::Lied(names)) => {
                 tracing::warn!(
                     job = %part.id,
@@ -223,7 +268,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (terms, query) = self.terms_of(part)?;
         let combiner =
             Combiner::for_query(terms, query, roster).map_err(|error| part.leave(&error))?;
-        Ok(if self.can_hold()? { combiner.holding() } else { combiner })
+        let combiner = if self.can_hold()? { combiner.holding() } else { combiner };
+        Ok(if self.keeps_accounts(part)? { combiner.recalling() } else { combiner })
     }
 
     /// The opened shares of the present round, by their senders.
@@ -247,8 +293,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     ) -> Result<Hospital, Stop> {
         let records = self.query_records(part, &query)?;
         let ((key, told), name) = (self.told(part)?, self.ledger.organisation());
-        let hospital =
+        let mut hospital =
             Hospital::for_query(terms, query, name.as_str(), seed, records, key, Some(told));
+        if self.keeps_accounts(part)? {
+            // The same hospitals may answer from other datasets.
+            let sources =
+                part.job.hospitals.iter().map(|(name, dataset)| format!("{name} {dataset}"));
+            hospital = hospital.and_then(|own| own.recalling(&Vec::from_iter(sources), &[]));
+        }
         let (dataset, recipient) = (part.job.hospitals[&name], part.grant.request.organisation);
         let given = self.store.received(dataset, recipient, ReleaseId::derive(part.id, dataset))?;
         let released = given.iter().flat_map(Cohorts::patients).map(String::as_str);

@@ -83,6 +83,21 @@ fn member(number: u8) -> OrganisationId {
     organisation(MEMBERS[usize::from(number) - 1])
 }
 
+/// Another question about the same patients, which an earlier answer does not serve.
+fn reworded(question: &str) -> String {
+    format!("{question}\nwhere = [{{ column = 'age', from = 0 }}]")
+}
+
+fn copy_folder(from: &std::path::Path, to: &std::path::Path) {
+    std::fs::create_dir(to).unwrap();
+    for entry in from.read_dir().unwrap().map(Result::unwrap) {
+        match entry.path().is_dir() {
+            true => copy_folder(&entry.path(), &to.join(entry.file_name())),
+            false => _ = std::fs::copy(entry.path(), to.join(entry.file_name())).unwrap(),
+        }
+    }
+}
+
 fn secret() -> OneTimeSecret {
     OneTimeSecret::from_bytes(&[9; 32])
 }
@@ -216,8 +231,32 @@ impl Study {
         self.chain().latest::<Job>(&self.id).unwrap().value
     }
 
+    /// The reasons for which the answer is held, once the first hospital has it.
+    fn reasons(&self) -> Vec<String> {
+        let job = self.job();
+        let folder = self.post.home.join(job.hospitals.keys().next().unwrap().as_str());
+        let held = held_answer(&folder.join("custodian"), self.id, &job).unwrap();
+        held.into_iter().flat_map(|held| held.reasons).map(|reason| reason.code).collect()
+    }
+
+    /// Lets the job end. Its reviewers release an answer whose only fault is that it is exact.
+    fn finish(&mut self) {
+        for _ in 0..300 {
+            let job = self.job();
+            if job.end.is_some() {
+                return;
+            }
+            if job.is_held() && self.reasons() == ["exact"] {
+                let waiting = (1..=4).filter(|number| job.awaited().contains(&member(*number)));
+                waiting.for_each(|number| self.review(number, true));
+            }
+            self.turn();
+        }
+        panic!("the job stays at {:?}, held for {:?}", self.job(), self.reasons());
+    }
+
     fn open(&mut self, secret: &OneTimeSecret) -> Result<Parcel, ParcelError> {
-        self.until(|job| job.end.is_some());
+        self.finish();
         let job = self.job();
         let Some(JobEnd::Answered(recorded)) = job.end else { panic!("{job:?}") };
         let sealed = self.post.message(job.combiner.unwrap(), self.id, recorded.message).unwrap();
@@ -234,7 +273,7 @@ impl Study {
         study.submit(MODEL);
         study.answer();
         study.object(3, 2);
-        study.submit(MODEL);
+        study.submit(&reworded(MODEL));
         study.until(Job::is_held);
         study.turn();
         study
@@ -462,8 +501,56 @@ fn a_second_answer_does_not_show_the_patient_by_whom_it_differs() {
     assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
     study.object(3, 2);
     study.submit(BY_SEX);
+    study.until(|job| job.end.is_some());
+    let repeated = study.open(&secret()).unwrap();
+    assert!(repeated.check.contains("\"given\"") && repeated.report_en.contains("was given on"));
+    assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
+
+    study.submit(&reworded(BY_SEX));
+    study.until(Job::is_held);
+    study.turn();
+    assert_eq!(study.reasons(), ["changed", "exact"]);
+    (1..=3).for_each(|number| study.review(number, true));
     let shown = patients(&study.answer());
     assert!(!shown.contains(&Some(119)) && !shown.contains(&Some(59)), "{shown:?}");
+}
+
+#[test]
+fn a_new_exact_answer_waits_for_reviewers_and_a_noisy_one_does_not() {
+    for (plan, is_held) in [(AnswerPlan::Exact(RULES), true), (AnswerPlan::CellKey(RULES), false)] {
+        let mut study = Study::under(3, plan);
+        study.submit(BY_SEX);
+        study.until(|job| job.is_held() || job.end.is_some());
+        assert_eq!(study.job().is_held(), is_held);
+    }
+}
+
+#[test]
+fn a_restored_hospital_holds_the_next_answer_until_its_reviewers_accept_the_loss() {
+    let mut study = Study::under(3, AnswerPlan::CellKey(RULES));
+    study.keepers.remove(&1);
+    let (folder, backup) = (study.folder(1).join("custodian"), study.folder(1).join("backup"));
+    copy_folder(&folder, &backup);
+    study.start(1);
+    study.submit(BY_SEX);
+    study.answer();
+
+    study.keepers.remove(&1);
+    std::fs::remove_dir_all(&folder).unwrap();
+    std::fs::rename(backup, folder).unwrap();
+    study.start(1);
+    (0..3).for_each(|_| study.turn());
+    study.submit(BY_SEX);
+    study.until(Job::is_held);
+    study.turn();
+    assert_eq!(study.reasons(), ["lost"]);
+    (1..=3).for_each(|number| study.review(number, true));
+    study.answer();
+    (0..3).for_each(|_| study.turn());
+
+    study.submit(MODEL);
+    study.until(|job| job.end.is_some());
+    assert!(matches!(study.job().end, Some(JobEnd::Answered(_))));
 }
 
 #[test]
@@ -682,8 +769,10 @@ fn a_refused_answer_is_destroyed_and_held_again_when_asked_again() {
         let answers = study.folder(number).join("custodian/answers");
         assert!(!answers.join(study.id.to_string()).exists());
     }
-    study.submit(MODEL);
+    study.submit(&reworded(MODEL));
     study.until(Job::is_held);
+    study.turn();
+    assert!(study.reasons().contains(&"earlier".to_owned()));
 }
 
 #[test]
@@ -703,8 +792,10 @@ fn cell_key_noise_is_the_same_in_every_job_and_after_a_restart() {
     let first = study.answer();
     assert_eq!(first["rules"]["name"], "cell-key");
     (1..=3).for_each(|number| study.start(number));
-    study.submit(&question);
-    assert_eq!(study.answer()["cells"], first["cells"]);
+    // Under another title, the same data are counted again.
+    study.submit(&question.replace("title = 't'", "title = 'again'"));
+    let again = study.answer();
+    assert!(again["title"] == "again" && again["cells"] == first["cells"]);
     let mut exact = Study::new(3, RULES);
     exact.submit(&question);
     assert_ne!(exact.answer()["cells"], first["cells"]);
@@ -716,7 +807,7 @@ fn every_owner_sees_the_questions_below_the_minimum() {
     let (few, mut ids) = ("where = [{ column = 'age', is = '42' }]", Vec::new());
     for question in [BY_SEX.to_owned(), format!("{BY_SEX}\n{few}"), format!("{MODEL}\n{few}")] {
         study.submit(&question);
-        study.until(|job| job.end.is_some());
+        study.finish();
         ids.insert(0, study.id);
     }
     study.turn();

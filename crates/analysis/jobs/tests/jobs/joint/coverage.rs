@@ -59,6 +59,7 @@ fn records(shape: &TableColumns, rows: &[Vec<&str>]) -> TableColumns {
         name: shape.name.clone(),
         findings: shape.findings.clone(),
         columns: columns.collect(),
+        sketches: shape.sketches.clone(),
     }
 }
 
@@ -71,15 +72,10 @@ fn answer(
     let terms =
         Terms { job: [0; 32], question: query.question.clone(), rules, least: 1, budget: None };
     let mut hospitals = Vec::new();
-    for (site, TableColumns { name, findings, columns }) in (0..).zip(sites) {
+    for (site, table) in (0..).zip(sites) {
         let mut seed = [site; 32];
         seed[..8].copy_from_slice(&run.to_be_bytes());
-        let table = TableColumns {
-            name: name.clone(),
-            findings: findings.clone(),
-            columns: columns.clone(),
-        };
-        let (records, key) = (vec![table].into(), Prf::new(Suite::International, &seed));
+        let (records, key) = (vec![table.clone()].into(), Prf::new(Suite::International, &seed));
         if sites.len() == 1 {
             return Answer::for_query(query, records, &key, rules, &Told::default());
         }

@@ -111,7 +111,7 @@ impl Trial<'_> {
         let (question, told) = (question(kind, &[parts, &conditions]), told.unwrap_or_default());
         match Answer::new(&question, self.tables, &self.key, self.rules, &told) {
             Ok(answer) => {
-                self.history.iter().for_each(|_| told.add(&answer).unwrap());
+                self.history.iter().for_each(|_| drop(told.add(&answer).unwrap()));
                 serde_json::to_value(&answer.found).unwrap()
             }
             Err(JobError::Disclosure(_) | JobError::Doubted(_)) => Value::Null,

@@ -4,6 +4,7 @@ mod analyses;
 mod attacks;
 mod bad_input;
 mod cell_key;
+mod changes;
 mod coverage;
 mod design;
 mod doubts;
@@ -50,6 +51,8 @@ struct Hospitals {
     rules: Rules,
     /// The doubts that the owners overrule.
     released: &'static [Doubt],
+    /// Whether noise depends on the version of the data. In Medveil 0.4.0 it does not.
+    has_versions: bool,
 }
 
 /// A job that is played round by round.
@@ -77,6 +80,7 @@ impl Hospitals {
             budget: None,
             rules: cms(),
             released: &[],
+            has_versions: true,
         };
         for (at, text) in texts {
             std::fs::create_dir(hospitals.path("h", at)).unwrap();
@@ -121,7 +125,11 @@ impl Hospitals {
             cancelled: &AtomicBool::new(false),
             hints: Hints::default(),
         };
-        query.read(&[self.path("h", at)], &job)
+        let mut records = query.read(&[self.path("h", at)], &job)?;
+        if !self.has_versions {
+            records.tables.iter_mut().for_each(|table| table.sketches.clear());
+        }
+        Ok(records)
     }
 
     fn hospital(&self, at: usize, terms: &Terms) -> Hospital {
@@ -177,6 +185,7 @@ impl Play {
             Progress::Next => None,
             Progress::Lied(who) => panic!("{who:?} have not lied"),
             Progress::Done(answer) => Some(*answer),
+            Progress::Repeated(_) => panic!("nothing was recalled"),
         }
     }
 

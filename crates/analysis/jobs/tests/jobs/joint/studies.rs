@@ -113,7 +113,7 @@ fn a_study_is_one_of_24_versions_however_many_models_it_has() {
         let (told, records) =
             (Told::read(&hospitals.path("told", 0), &key)?, hospitals.records_for(0, &query)?);
         let answer = Answer::for_query(&query, records, &key, medveil_jobs::CELL_KEY, &told)?;
-        told.add(&answer).map(|()| answer.count_figures())
+        told.add(&answer).map(|_| answer.count_figures())
     };
     assert!((0..24).chain([0]).all(|number| ask(number).unwrap() == (12, 0)));
     assert_eq!(Doubt::from_error(&ask(24).unwrap_err()), Some(Doubt::Earlier));

@@ -1,6 +1,7 @@
 //! The bytes on which hospitals with different versions must agree.
 //!
-//! `reference/protocol-3.txt` was recorded from Medveil 0.4.0.
+//! `reference/protocol-3.txt` was recorded from Medveil 0.4.0. Each hospital adds the version of
+//! its data to its own cell keys, which no other side can tell, so the test leaves that out.
 
 use sha2::{Digest, Sha256};
 
@@ -52,7 +53,7 @@ fn transcript(mut play: Play, rounds: usize) -> String {
 fn every_call_reply_and_state_is_as_recorded() {
     let mut found = Vec::new();
     for rules in [cms(), medveil_jobs::CELL_KEY] {
-        let hospitals = Hospitals { rules, ..sites() };
+        let hospitals = Hospitals { rules, has_versions: false, ..sites() };
         for (question, rounds) in questions() {
             found.push(transcript(hospitals.play(&question), rounds));
         }

@@ -52,7 +52,7 @@ impl Table {
         let file = std::fs::File::open(path).map_err(Failure::unusable)?;
         let (input, rows) = (Codec::Csv.input(file), (1, &Filter::default()));
         let columns = medveil_table::select(input, &|_| true, rows, &job(&AtomicBool::new(false)));
-        Ok(Table(columns.map_err(Failure::unusable)?.0.into_iter().collect()))
+        Ok(Table(columns.map_err(Failure::unusable)?.columns.into_iter().collect()))
     }
 
     #[cfg(test)]

@@ -2,30 +2,34 @@
 //!
 //! Two answers about groups that differ by one person tell about that person, whichever question
 //! they come from. So a new cell is compared with all earlier ones, and with their
-//! [sums and differences](crate::span). The record has no patient, only [sketches](crate::sketch)
-//! under the hospital's key. It stays at the hospital. Of an answer over several hospitals, each
-//! records its own part.
+//! [sums and differences](crate::span). The record has no patient, only
+//! [sketches](medveil_anonymity::sketch) under the hospital's key. It stays at the hospital. Of an
+//! answer over several hospitals, each records its own part.
+
+mod entry;
+pub(crate) mod repetition;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
+use foldhash::HashSet;
+use medveil_deid_core::cell;
 use medveil_deid_core::study::Prf;
 use medveil_errors::{Coded, Message, phrase};
-use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
+pub(crate) use self::entry::StoredSketch;
+use self::entry::{Entry, Group};
 use crate::answer::Answer;
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
 use crate::nearness::{EARLIER, Earlier, FOREIGN, FRAGILE, Groups, HELD};
-use crate::people::People;
-use crate::sketch::Sketch;
+use crate::people::{People, fingerprint};
+use crate::selection::Released;
 use crate::span::Origin;
 use crate::study::MOST_ANALYSES;
-
-/// The version of the files.
-const FORMAT: &str = "medveil-told/1";
 
 /// The most different sketches that are compared. Each takes 2 KiB of memory, and a figure has two.
 const MOST_GROUPS: usize = 1 << 17;
@@ -34,6 +38,8 @@ const MOST_GROUPS: usize = 1 << 17;
 #[derive(Clone, Default)]
 pub struct Told {
     folder: PathBuf,
+    /// Further folders with answers to the recipient.
+    others: Vec<PathBuf>,
     /// A check value that shows that the sketches were made with the same key.
     key: String,
     /// The hospitals of the next answer; nothing for this one alone.
@@ -46,6 +52,10 @@ pub struct Told {
     pub(crate) groups: BTreeMap<String, Groups>,
     /// Whether there are more groups than are held. Then nothing may be compared.
     is_full: bool,
+    /// Whether a sketch could not be read when it was needed.
+    has_failed: Arc<AtomicBool>,
+    /// The patients whose records the recipient has.
+    pub(crate) released: Released,
     /// How doubts about the next answer are treated.
     pub(crate) review: Review,
 }
@@ -57,31 +67,6 @@ pub(crate) struct Part<'a> {
     /// A value that stands for the patients of all hospitals behind the figure, and whether one of
     /// them added too few.
     pub(crate) joint: Option<(u64, bool)>,
-}
-
-#[derive(Deserialize, Serialize)]
-struct File {
-    format: String,
-    key: String,
-    question: String,
-    title: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    hospitals: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    spent: Option<(u64, u64)>,
-    /// Whether the answer awaits review because of earlier ones.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    held: bool,
-    groups: Vec<Group>,
-}
-
-#[derive(Deserialize, Serialize)]
-struct Group {
-    of: String,
-    patients: u64,
-    people: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    joint: Option<(u64, bool)>,
 }
 
 impl Told {
@@ -118,6 +103,13 @@ impl Told {
         self
     }
 
+    /// Names the patients whose records the recipient has, by their ids. It could subtract these,
+    /// so an exact figure needs enough other patients, or none.
+    #[must_use]
+    pub fn with_released<'a>(self, ids: impl IntoIterator<Item = &'a str>, key: &Prf) -> Told {
+        Told { released: fingerprints(ids, key), ..self }
+    }
+
     /// Records that the owners have released the held answer of a job, so that further answers
     /// about the same patients need no review. A job without an entry is ignored.
     ///
@@ -126,10 +118,8 @@ impl Told {
     pub fn release(folder: &Path, job: &[u8; 32]) -> Result<(), JobError> {
         for analysis in 0..MOST_ANALYSES as u8 {
             let path = folder.join(entry_name(job, analysis, 0) + ".told");
-            if let Some(file) = path.exists().then(|| File::read(&path)).transpose()?
-                && file.held
-            {
-                File { held: false, ..file }.write(&path)?;
+            if path.exists() {
+                Entry::release(&path)?;
             }
         }
         Ok(())
@@ -152,42 +142,28 @@ impl Told {
         most: usize,
     ) -> Result<Told, JobError> {
         let (key, hospitals) = (hex::encode(key.tag(&[b"told"])), hospitals.to_owned());
-        let mut told = Told { folder: folder.to_owned(), key, hospitals, ..Told::default() };
-        let mut paths = Vec::new();
-        for folder in others.iter().chain([&told.folder]).filter(|folder| folder.exists()) {
-            for entry in std::fs::read_dir(folder).map_err(|error| file_error(folder, error))? {
-                paths.push(entry.map_err(|error| file_error(folder, error))?.path());
-            }
-        }
-        let mut jobs = BTreeSet::new();
-        paths.sort();
-        let mut known = BTreeSet::<[u8; 32]>::new();
-        for path in paths {
+        let (folder, others) = (folder.to_owned(), others.to_vec());
+        let mut told = Told { folder, others, key, hospitals, ..Told::default() };
+        let (mut jobs, mut known) = (BTreeSet::new(), HashSet::default());
+        for path in files(&told.folder, &told.others)? {
             if path.extension().is_none_or(|ending| ending != "told")
                 || path.file_stem().is_some_and(|name| name == own)
             {
                 continue;
             }
-            let file = File::read(&path)?;
-            if file.key != told.key {
-                return Err(fail(
-                    &path,
-                    phrase!(
-                        "made with another key, so answers cannot be compared",
-                        "由另一密钥生成，无法对照答复",
-                    ),
-                ));
+            let (entry, sketches) = Entry::read(&path, &told.has_failed)?;
+            if entry.key != told.key {
+                let problem = phrase!(
+                    "made with another key, so answers cannot be compared",
+                    "由另一密钥生成，无法对照答复",
+                );
+                return Err(fail(&path, problem));
             }
-            let foreign = if file.hospitals == told.hospitals { 0 } else { FOREIGN };
-            let marks = EARLIER | foreign | if file.held { HELD } else { 0 };
-            for group in file.groups {
-                let sketch = Sketch::of_hex(&group.people).ok_or_else(|| {
-                    fail(&path, phrase!("the sketch of a group is damaged", "某个分组的摘要已损坏"))
-                })?;
+            let foreign = if entry.hospitals == told.hospitals { 0 } else { FOREIGN };
+            let marks = EARLIER | foreign | if entry.held { HELD } else { 0 };
+            for (group, sketch) in entry.groups.into_iter().zip(sketches) {
                 // A group that was told many times is held once.
-                let whole = (&group.of, group.patients, &*sketch.0, group.joint, marks);
-                let whole = borsh::to_vec(&whole).expect("a group can be written to memory");
-                let is_new = !told.is_full && known.insert(Sha256::digest(whole).into());
+                let is_new = !told.is_full && known.insert((group.clone(), marks));
                 told.is_full = known.len() > most;
                 if !is_new || told.is_full {
                     continue;
@@ -201,7 +177,7 @@ impl Told {
             if !jobs.insert(path.file_name().map(ToOwned::to_owned)) {
                 continue;
             }
-            let ((epsilon, delta), more) = (told.spent, file.spent.unwrap_or_default());
+            let ((epsilon, delta), more) = (told.spent, entry.spent.unwrap_or_default());
             told.spent = (epsilon.saturating_add(more.0), delta.saturating_add(more.1));
             told.answers += 1;
         }
@@ -213,19 +189,58 @@ impl Told {
         self.answers
     }
 
-    /// Refuses an exact answer if the record is too large to be compared.
+    /// Refuses an answer if the record is too large to be compared, or a comparison has failed.
     pub(crate) fn check(&self) -> Result<(), JobError> {
+        if self.has_failed() {
+            let problem = phrase!("an earlier answer cannot be read", "无法读取此前的某次答复");
+            return Err(fail(&self.folder, problem));
+        }
         if self.is_full { Err(JobError::ToldTooMuch { most: MOST_GROUPS / 2 }) } else { Ok(()) }
     }
 
-    /// Adds an answer to the record. Call this before the answer leaves.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.has_failed.load(Ordering::Relaxed)
+    }
+
+    /// Adds an answer to the record, and returns the name of its entry. Call this before the answer
+    /// leaves.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn add(&self, answer: &Answer) -> Result<(), JobError> {
-        let parts = answer.people.iter().map(|(of, people)| Part { of, people, joint: None });
+    pub fn add(&self, answer: &Answer) -> Result<String, JobError> {
+        self.check()?;
         // The same answer twice is one file.
-        self.write(&answer.digest(), (&answer.question, &answer.title), parts, None)
+        let name = answer.digest();
+        let parts = answer.people.iter().map(|(of, people)| Part { of, people, joint: None });
+        self.write(&name, (&answer.question, &answer.title), parts, None)?;
+        if let Some(basis) = &answer.basis {
+            basis.write(&self.folder, &self.others, &name)?;
+        }
+        Ok(name)
+    }
+
+    /// Copies the entries of one folder that another lacks. Returns the name and title of each
+    /// answer in the first.
+    ///
+    /// # Errors
+    /// As for [`read`](Told::read), and a file that cannot be written.
+    pub fn copy(from: &Path, to: &Path, key: &Prf) -> Result<Vec<(String, String)>, JobError> {
+        // An entry of another key would make the record unreadable.
+        Told::read(from, key)?;
+        let mut answers = Vec::new();
+        for path in files(from, &[])? {
+            let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+            let Some(entry) = name.strip_suffix(".told") else { continue };
+            if !to.join(name).exists() {
+                let bytes = std::fs::read(&path).map_err(|error| file_error(&path, error))?;
+                write_file(&to.join(name), &bytes)?;
+            }
+            // The further parts of an answer have entries of their own.
+            if !entry.contains('-') {
+                answers.push((entry.to_owned(), Entry::read(&path, &Arc::default())?.0.title));
+            }
+        }
+        Ok(answers)
     }
 
     /// Writes the entry with this name, whole or not at all.
@@ -236,16 +251,16 @@ impl Told {
         parts: impl Iterator<Item = Part<'a>>,
         spent: Option<(u64, u64)>,
     ) -> Result<(), JobError> {
-        let mut groups = Vec::new();
+        let (mut groups, mut sketches) = (Vec::new(), Vec::new());
         for Part { of, people, joint } in parts {
-            let patients = people.count;
             let shares = people.shares.iter().map(|(name, sketch)| (name.as_str(), sketch));
             for (of, sketch) in std::iter::once((of, &people.sketch)).chain(shares) {
-                groups.push(Group { of: of.to_owned(), patients, people: sketch.to_hex(), joint });
+                groups.push(Group::new(of, people.count, sketch, joint));
+                sketches.push(sketch);
             }
         }
-        let file = File {
-            format: FORMAT.to_owned(),
+        let entry = Entry {
+            format: entry::FORMAT.to_owned(),
             key: self.key.clone(),
             question: question.to_owned(),
             title: title.to_owned(),
@@ -254,32 +269,43 @@ impl Told {
             held: self.review.holds,
             groups,
         };
-        std::fs::create_dir_all(&self.folder).map_err(|error| file_error(&self.folder, error))?;
-        file.write(&self.folder.join(format!("{name}.told")))
+        entry.write(&self.folder.join(format!("{name}.told")), sketches)
     }
 }
 
-impl File {
-    fn read(path: &Path) -> Result<File, JobError> {
-        let text = std::fs::read_to_string(path).map_err(|error| file_error(path, error))?;
-        let file: File = serde_json::from_str(&text).map_err(|error| file_error(path, error))?;
-        if file.format != FORMAT {
-            return Err(fail(path, phrase!("written by another version", "由其他版本写入")));
-        }
-        Ok(file)
-    }
+/// The fingerprints of the patients with these ids.
+pub(crate) fn fingerprints<'a>(ids: impl IntoIterator<Item = &'a str>, key: &Prf) -> Released {
+    Arc::new(ids.into_iter().map(|id| fingerprint(key, &cell::identity(id))).collect())
+}
 
-    fn write(&self, path: &Path) -> Result<(), JobError> {
-        let text = serde_json::to_string(self).expect("the record has string keys only");
-        let write = || {
-            let part = path.with_extension("part");
-            let mut file = std::fs::File::create(&part)?;
-            file.write_all(text.as_bytes())?;
-            file.sync_all()?;
-            std::fs::rename(part, path)
-        };
-        write().map_err(|error| file_error(path, error))
+/// The sorted files of a recipient's folders.
+fn files(folder: &Path, others: &[PathBuf]) -> Result<Vec<PathBuf>, JobError> {
+    listed(others.iter().map(PathBuf::as_path).chain([folder]))
+}
+
+fn listed(folders: impl Iterator<Item = impl AsRef<Path>>) -> Result<Vec<PathBuf>, JobError> {
+    let mut paths = Vec::new();
+    for folder in folders.filter(|folder| folder.as_ref().exists()) {
+        let folder = folder.as_ref();
+        for entry in std::fs::read_dir(folder).map_err(|error| file_error(folder, error))? {
+            paths.push(entry.map_err(|error| file_error(folder, error))?.path());
+        }
     }
+    paths.sort_by(|one, other| one.as_os_str().cmp(other.as_os_str()));
+    Ok(paths)
+}
+
+/// Writes a file of the record, whole or not at all.
+pub(crate) fn write_file(path: &Path, bytes: &[u8]) -> Result<(), JobError> {
+    let write = || {
+        path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
+        let part = path.with_extension("part");
+        let mut file = std::fs::File::create(&part)?;
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        std::fs::rename(part, path)
+    };
+    write().map_err(|error| file_error(path, error))
 }
 
 /// The name of a job's entry for a part of one of its analyses. All begin with the job.
@@ -303,7 +329,7 @@ pub(crate) fn lock(folder: &Path, name: &str) -> Result<std::fs::File, JobError>
     take().map_err(|error| file_error(folder, error))
 }
 
-fn file_error(path: &Path, error: impl std::fmt::Display) -> JobError {
+pub(crate) fn file_error(path: &Path, error: impl std::fmt::Display) -> JobError {
     fail(path, Message::verbatim(error))
 }
 
@@ -323,10 +349,11 @@ mod tests {
             (tempfile::tempdir().unwrap(), Prf::new(Suite::International, &[1; 32]));
         let mut people = People::default();
         (1..=20).for_each(|patient| people.add(patient));
+        let sketch = hex::encode(people.sketch.to_bytes());
         let entry = serde_json::json!({
             "format": "medveil-told/1", "key": hex::encode(key.tag(&[b"told"])),
             "question": "", "title": "",
-            "groups": [{ "of": "", "patients": 20, "people": people.sketch.to_hex() }],
+            "groups": [{ "of": "", "patients": 20, "people": sketch }],
         });
         std::fs::write(folder.path().join("a.told"), entry.to_string()).unwrap();
         let told = Told::read(folder.path(), &key).unwrap();

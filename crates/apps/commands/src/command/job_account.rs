@@ -1,0 +1,194 @@
+//! The recipient's account, during a query on this machine.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use medveil_deid_core::refusers::patient_key;
+use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
+use medveil_errors::{Coded, message};
+use medveil_jobs::{Output, Query, Records, Told};
+use medveil_platform::{paths, private};
+use medveil_run::key_file;
+use medveil_run::recipients::{Accounts, Answer, Disclosure, Kind};
+use medveil_steward::command::{now, read_key, recipients};
+use medveil_steward::failure::Failure;
+
+use super::job_args::RunJobArgs;
+use super::job_failure::failed;
+
+/// A recipient whose turn it is. No other query is answered for it until this is dropped.
+pub(super) struct Recipient {
+    accounts: Accounts,
+    name: Option<String>,
+    /// The folders with its answers. New ones go into the first.
+    folders: Vec<PathBuf>,
+    /// The key of the patients' fingerprints, and of the noise.
+    pub(super) key: Prf,
+    _turn: File,
+}
+
+impl Recipient {
+    /// Waits for the recipient's turn, and refuses it if its account is incomplete.
+    pub(super) fn open(args: &RunJobArgs) -> Result<Recipient, Failure> {
+        let (key_file, master) = owners_key(args.key.as_deref())?;
+        let accounts = recipients::open(&key_file, &master)?;
+        let given = args.recipient_name.clone().filter(|name| !name.trim().is_empty());
+        given
+            .as_ref()
+            .map(|name| accounts.check_name(name))
+            .transpose()
+            .map_err(Failure::refusal)?;
+        let name = given.or_else(|| folder_name(args.history.as_ref()?));
+        let folders = accounts.answer_folders(name.as_deref());
+
+        // Another run may have added to the accounts while this one has waited.
+        let turn = Told::lock(&folders[0]).map_err(failed)?;
+        let accounts = recipients::open(&key_file, &master)?;
+        accounts.check_answers(name.as_deref()).map_err(Failure::refusal)?;
+
+        let key = Study::new(&master, "answers", Suite::International, None).prf(&["patients"]);
+        let mut recipient = Recipient { accounts, name, folders, key, _turn: turn };
+        args.history.iter().try_for_each(|folder| recipient.read_in(folder))?;
+        Ok(recipient)
+    }
+
+    /// The folder for a hospital's part of new answers, and the others that concern its patients.
+    /// Without a name, it has the data of all.
+    pub(super) fn folders(
+        &self,
+        hospital: Option<&str>,
+    ) -> Result<(PathBuf, Vec<PathBuf>), Failure> {
+        let mut all = Vec::new();
+        for folder in &self.folders {
+            match hospital {
+                Some(name) => all.extend([folder.join(name), folder.clone()]),
+                None => all.extend([vec![folder.clone()], subfolders(folder)?].concat()),
+            }
+        }
+        Ok((all.remove(0), all))
+    }
+
+    /// The number of answers that it has had.
+    pub(super) fn answers(&self) -> usize {
+        self.accounts.of(self.name.as_deref()).filter_map(Disclosure::answer).count()
+    }
+
+    /// The ids of those patients whose records it has from a release. Noise covers them.
+    pub(super) fn released(
+        &self,
+        args: &RunJobArgs,
+        records: &Records,
+    ) -> Result<Vec<String>, Failure> {
+        if args.rules.is_noisy() {
+            return Ok(Vec::new());
+        }
+        let rolls =
+            self.accounts.released_patients(self.name.as_deref()).map_err(Failure::refusal)?;
+        let is_held = |id: &&str| rolls.iter().any(|roll| roll.contains(patient_key(id)));
+        Ok(records.patient_ids().filter(is_held).map(str::to_owned).collect())
+    }
+
+    /// Enters a new answer, which has this `entry` in the `folder`. Call this before it leaves.
+    pub(super) fn enter(
+        &mut self,
+        (args, query): (&RunJobArgs, &Query),
+        output: &Output,
+        (folder, entry): (&Path, &str),
+    ) -> Result<(), Failure> {
+        let is_private = query.question.privacy.is_some();
+        if !is_private {
+            output.write(&Output::path(folder, entry)).map_err(failed)?;
+        }
+        let is_exact = !is_private && !args.rules.is_noisy();
+        let answer = Answer {
+            title: query.question.title.clone(),
+            digest: output.digest(),
+            rules: if is_private { "privacy" } else { args.rules.name }.to_owned(),
+            author: is_exact.then(|| args.by.clone().unwrap_or_else(login_name)),
+            approved_by: None,
+        };
+        self.add(vec![Disclosure::new(
+            self.name.clone(),
+            now(),
+            entry.into(),
+            Kind::Answer(answer),
+        )])
+    }
+
+    /// The account's entry for an answer.
+    pub(super) fn entry(&self, output: &Output) -> Option<&Answer> {
+        let digest = output.digest();
+        let answers = self.accounts.of(self.name.as_deref()).filter_map(Disclosure::answer);
+        answers.filter(|answer| answer.digest == digest).last()
+    }
+
+    fn add(&mut self, entries: Vec<Disclosure>) -> Result<(), Failure> {
+        Ok(self.accounts.update(|accounts| {
+            entries.into_iter().for_each(|entry| accounts.add(entry));
+            Ok(())
+        })?)
+    }
+
+    /// Copies the answers of a `--history` folder that the account lacks.
+    fn read_in(&mut self, history: &Path) -> Result<(), Failure> {
+        let mut entries = Vec::new();
+        for folder in [vec![history.to_owned()], subfolders(history)?].concat() {
+            let target = self.folders[0].join(folder.strip_prefix(history).unwrap_or(&folder));
+            for (id, title) in Told::copy(&folder, &target, &self.key).map_err(failed)? {
+                let kind = Kind::Answer(Answer { title, ..Answer::default() });
+                entries.push(Disclosure::new(self.name.clone(), String::new(), id, kind));
+            }
+        }
+        if entries.is_empty() { Ok(()) } else { self.add(entries) }
+    }
+}
+
+/// The key that was named, or else the user's own, which is made when it is first needed.
+pub(super) fn owners_key(named: Option<&Path>) -> Result<(PathBuf, MasterKey), Failure> {
+    if let Some(path) = named {
+        return Ok((path.to_owned(), read_key(path)?));
+    }
+    let folder = paths::state_folder().filter(|folder| std::fs::create_dir_all(folder).is_ok());
+    let path = folder.map(|folder| folder.join("answers.key")).ok_or_else(|| {
+        Failure::invalid(message!(
+            "study.record",
+            "there is no home folder for the recipient's account; name a key with --key",
+            "没有可保存接收方台账的主目录；请用 --key 指定密钥"
+        ))
+    })?;
+    // Other users of this machine must not read the answers. The folder may exist already.
+    let _ = private::create_folder(&path.with_extension("key.studies"));
+    // Of two first runs, one finds that the key exists by now.
+    if !path.exists()
+        && let Err(error) = key_file::create(&path)
+        && !path.exists()
+    {
+        return Err(Failure::invalid(error));
+    }
+    read_key(&path).map(|key| (path, key))
+}
+
+fn folder_name(folder: &Path) -> Option<String> {
+    let whole = folder.canonicalize().or_else(|_| std::path::absolute(folder)).ok()?;
+    Some(whole.file_name()?.to_string_lossy().into_owned())
+}
+
+/// `job joint` keeps one for each hospital.
+fn subfolders(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
+    let fail = |error: std::io::Error| Failure::invalid(error.located(folder.display()));
+    let mut all = Vec::new();
+    for entry in
+        folder.exists().then(|| folder.read_dir()).transpose().map_err(fail)?.into_iter().flatten()
+    {
+        let entry = entry.map_err(fail)?;
+        all.extend(entry.file_type().map_err(fail)?.is_dir().then(|| entry.path()));
+    }
+    Ok(all)
+}
+
+fn login_name() -> String {
+    ["USER", "USERNAME", "LOGNAME"]
+        .into_iter()
+        .find_map(|name| std::env::var(name).ok())
+        .unwrap_or_default()
+}
