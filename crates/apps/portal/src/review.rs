@@ -58,9 +58,15 @@ pub(crate) fn recorded(status: Status) -> Html {
 fn decision_forms(held: &Held, declined: &[String], token: &str) -> Html {
     html! {
         h2 { (say("Held outputs", "待审结果")) }
+        @if !held.changes.is_empty() { ul .warnings { @for change in &held.changes {
+            @let warning = change.warning();
+            li { (say(&warning.en, &warning.zh)) }
+        } } }
         form method="post" {
             input type="hidden" name="token" value=(token);
-            @for checked in &held.outputs { (output(checked, declined.contains(&checked.name))) }
+            @for checked in &held.outputs {
+                (output(checked, held, declined.contains(&checked.name)))
+            }
             @if held.outputs.iter().any(|output| output.content.is_ok()) {
                 button name="decision" value="approve" {
                     (say("Approve the ticked files", "批准勾选的文件"))
@@ -80,7 +86,7 @@ fn decision_forms(held: &Held, declined: &[String], token: &str) -> Html {
     }
 }
 
-fn output(output: &Checked, is_declined: bool) -> Html {
+fn output(output: &Checked, held: &Held, is_declined: bool) -> Html {
     html! {
         h3 { (name(&output.name)) }
         @match &output.content {
@@ -100,12 +106,18 @@ fn output(output: &Checked, is_declined: bool) -> Html {
                         "Some lines have values that only one patient has.",
                         "有些行的取值只属于一名患者。",
                     )) } }
+                    @let changed = text.lines().filter(|line| held.is_changed(&output.name, line));
+                    @let changed = Vec::from_iter(changed);
+                    @if !changed.is_empty() { li {
+                        (say("These lines have changed:", "以下各行已发生变化："))
+                        pre tabindex="0" { (changed.join("\n")) }
+                    } }
                 }
                 (report::file(&output.name, text, true))
-                @let is_plain = !is_marked && !output.lists_values && output.name != LOG;
+                @let is_plain = !is_marked && !output.lists_values && held.changes.is_empty();
                 label {
                     input type="checkbox" name="file" value=(output.name)
-                        checked[is_plain && !is_declined];
+                        checked[is_plain && output.name != LOG && !is_declined];
                     (say("Release ", "放行 ")) (name(&output.name))
                 }
             }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead};
 use std::num::NonZeroU16;
 
+use medveil_anonymity::sketch::Sketch;
 use medveil_deid_core::refusers::patient_key;
 use medveil_dummy::{PatientFinder, Profile};
 use medveil_persons::register::{Patient, PatientKey, Register};
@@ -11,7 +12,7 @@ use medveil_words::Language;
 use sha2::{Digest, Sha256};
 
 use super::store::DeliveryFiles;
-use super::{Overview, State, Status, Study, today};
+use super::{Overview, State, Status, Study, changes, today};
 use crate::evidence::{self, Delivery, Statement};
 use crate::key::random;
 use crate::{EnclaveError, Files, Link, Result, Source, Table, csv};
@@ -100,6 +101,7 @@ impl Study {
             state.data_key = None;
             state.unchecked_withdrawals.clear();
             state.register = None;
+            state.patients.clear();
             state.move_runs(&[Status::Waiting, Status::Running, Status::Held], Status::Stopped);
             let destroyed = state.overview.destroyed.get_or_insert_with(today).clone();
             Ok(Statement {
@@ -158,9 +160,13 @@ impl Study {
 
         let mut finder = PatientFinder::new(&state.tables, |it: &str| withdrawn.contains(it));
         let (mut tables, mut removed) = (BTreeMap::new(), BTreeSet::new());
+        let mut patients = Sketch::default();
         for table in &state.tables {
             let digest = copy_rows(table, source, &files, |row| {
-                let Some(patient) = finder.find(table, row) else { return true };
+                let Some(patient) = finder.find(table, row) else {
+                    changes::add_row(&mut patients, table, row);
+                    return true;
+                };
                 removed.insert(patient);
                 false
             })?;
@@ -177,6 +183,7 @@ impl Study {
             inexact,
             releases,
         });
+        state.patients.insert(number as u32, patients);
         state.data_key = Some(key);
         state.move_runs(&[Status::Running, Status::Held], Status::Stopped);
         Ok(removed.len())

@@ -12,6 +12,7 @@
 //! All but the first two are encrypted. A step writes its files and then replaces `state`, under a
 //! lock, so a crash leaves the step either done or undone.
 
+mod changes;
 mod data;
 mod members;
 mod review;
@@ -21,17 +22,19 @@ mod signed;
 mod store;
 mod withdrawals;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use medveil_anonymity::sketch::Sketch;
 use medveil_errors::Coded;
 use medveil_platform::private::{self, StagedFile};
 use medveil_sandbox::SandboxError;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+pub use self::changes::DataChange;
 pub use self::data::Extract;
 pub use self::members::{Member, Role};
 pub use self::review::{Decision, Held};
@@ -79,6 +82,9 @@ struct State {
     /// The budget of the current dummy tables.
     epsilon: u16,
     deliveries: Vec<Delivery>,
+    /// By the number of a delivery, its patients with their rows.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    patients: BTreeMap<u32, Sketch>,
     /// The key of the latest delivery and its held outputs. Earlier keys are forgotten.
     data_key: Option<[u8; 32]>,
     /// The number of the file with the patients' numbers and withdrawals.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use medveil_words::Language;
 use serde::{Deserialize, Serialize};
 
-use super::{Member, Role, State, Status, Study, label, today};
+use super::{DataChange, Member, Role, State, Status, Study, label, today};
 use crate::check::{self, Checked};
 use crate::evidence::{self, Approval, RunRecord, Statement};
 use crate::{APPROVALS, EnclaveError, Files, Outcome, Result, Runtime};
@@ -18,6 +18,9 @@ pub struct Held {
     pub runtime: Runtime,
     /// The day on which the sandbox ended, and its working copy with it.
     pub destroyed: String,
+    /// The released runs on nearly the same data. They are found when a reviewer looks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<DataChange>,
 }
 
 /// A reviewer's decision.
@@ -81,7 +84,8 @@ impl Study {
         if !state.entry(number)?.awaits(reviewer) {
             return Err(EnclaveError::NotHeld(number));
         }
-        self.data(state)?.held(number)
+        let held: Held = self.data(state)?.held(number)?;
+        Ok(Held { changes: self.changes(state, &held.unblocked())?, ..held })
     }
 
     fn checked_reason(&self, state: &State, reason: &str) -> Result<String> {

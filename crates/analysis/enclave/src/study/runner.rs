@@ -43,7 +43,8 @@ impl Study {
         let (run, data, tables) = self.update(|state| {
             state.move_runs(&[Status::Running], Status::Interrupted);
             let (data, delivery) = (self.data(state)?, state.latest_delivery().clone());
-            let Entry { run, record, .. } = state.entry(number)?;
+            let Entry { run, record, delivery: read, .. } = state.entry(number)?;
+            *read = Some(delivery.number);
             match admit(run, &delivery)? {
                 Admission::Granted(id) => (run.status, *record) = (Status::Running, id),
                 Admission::Refused(why) => (run.status, run.refusal) = (Status::Refused, Some(why)),
@@ -109,6 +110,7 @@ impl Study {
             destroyed: today(),
             runtime: sandbox.runtime(script.interpreter())?,
             outputs: check::screen(finished, tables, data)?,
+            changes: Vec::new(),
         }))
     }
 

@@ -80,6 +80,9 @@ pub(super) struct Entry {
     pub(super) language: String,
     /// The id under which a ledger knows the run.
     pub(super) record: Option<String>,
+    /// The number of the delivery that it has read.
+    #[serde(default)]
+    pub(super) delivery: Option<u32>,
     /// Whether its author has seen how it ended.
     is_seen: bool,
 }
@@ -119,6 +122,7 @@ impl Study {
                 approvals: Vec::new(),
                 language,
                 record: None,
+                delivery: None,
                 is_seen: !has_passed,
             });
             Ok(run)

@@ -67,6 +67,27 @@ fn only_what_two_other_people_approve_leaves_a_study() {
 
 #[test]
 #[ignore = "needs a sandbox"]
+fn the_reviewers_of_a_rerun_see_what_a_few_withdrawals_have_changed() {
+    let host = Host::new();
+    let (study, reviewer) = (&host.study, &host.reviewers[0]);
+    let first = host.run("a.py", COUNT);
+    for reviewer in &host.reviewers {
+        study.review(reviewer, first, approve(&["n.txt"])).unwrap();
+    }
+    let rerun = |name: &str| study.held(reviewer, host.run(name, COUNT)).unwrap();
+    assert!(rerun("b.py").changes.is_empty());
+
+    study.withdraw(&["MRN1".into(), "MRN2".into()]).unwrap();
+    let held = rerun("c.py");
+    assert!(matches!(&held.changes[..], [own] if (own.run, own.patients) == (first, Some(2))));
+    assert!(held.is_changed("n.txt", "598") && !held.is_changed("other.txt", "598"));
+
+    study.withdraw(&Vec::from_iter((3..40).map(|n| format!("MRN{n}")))).unwrap();
+    assert!(rerun("d.py").changes.is_empty());
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
 fn no_output_is_approved_while_a_withdrawal_names_nobody() {
     let host = Host::new();
     let (study, run) = (&host.study, host.run("a.py", COUNT));

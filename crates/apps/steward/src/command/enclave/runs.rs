@@ -89,6 +89,12 @@ pub fn print_held(script: &Script, held: &Held, console: &Console) -> Result<(),
     }
     console.print(report::outcome(held.outcome).in_language(console.language()))?;
     console.print(console.text("! marks numbers from 1 to 9", "! 表示该行含 1 至 9 的数字"))?;
+    for change in &held.changes {
+        console.print(change.warning().in_language(console.language()))?;
+    }
+    if !held.changes.is_empty() {
+        console.print(console.text("~ marks lines that have changed", "~ 表示该行已发生变化"))?;
+    }
     for output in &held.outputs {
         match &output.content {
             Err(block) => console.print(blocked(&output.name, *block, console))?,
@@ -97,7 +103,11 @@ pub fn print_held(script: &Script, held: &Held, console: &Console) -> Result<(),
                 let warning = if output.lists_values { warning } else { "" };
                 console.print(format_args!("== {}{warning}", output.name))?;
                 for line in lines(text) {
-                    let mark = if has_small_count(line) { '!' } else { ' ' };
+                    let mark = match (held.is_changed(&output.name, line), has_small_count(line)) {
+                        (true, _) => '~',
+                        (false, true) => '!',
+                        (false, false) => ' ',
+                    };
                     console.print(format_args!("{mark} {line}"))?;
                 }
             }
