@@ -58,9 +58,7 @@ impl RecodingProblem<'_> {
         };
         let mut grouping = grouper.group(strata, &by_patient);
         let mut joining = solution.admit(self, &grouping);
-        grouping.classes.extend(
-            self.returning.groups().into_iter().flat_map(|group| by_patient.classes(group)),
-        );
+        grouping.classes.extend(self.returning.classes(|group| by_patient.classes(group)));
         let mut of_classes = Vec::new();
         for class in grouping.classes {
             let mut own: Vec<u32> = class.iter().flat_map(|p| cohort.events_of(*p)).collect();

@@ -67,6 +67,16 @@ pub(crate) struct ClassMember {
     pub(crate) is_present: bool,
 }
 
+/// The patients of a group who have the same labels in the columns that were added later.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct GroupPart {
+    pub(crate) id: u64,
+    /// Those in the last delivery.
+    pub(crate) present: u64,
+    /// Those in any delivery.
+    pub(crate) size: u64,
+}
+
 /// Short hashes of a patient's latest values, which show corrections. An unknown one is 0.
 pub(crate) type ValueDigests = [u16; 9];
 
@@ -120,6 +130,25 @@ impl FrozenLabels {
             (*present, *all) = (*present + u64::from(member.is_present), *all + 1);
         }
         groups
+    }
+
+    /// By class: the part of its group whose patients still hide each other, once an added column
+    /// may have split the groups. Before that, a part is the whole group.
+    pub(crate) fn parts(&self) -> Vec<GroupPart> {
+        let mut numbers = HashMap::default();
+        let by_class = Vec::from_iter(self.classes.iter().map(|class| {
+            let next = numbers.len();
+            *numbers.entry((class.group, self.is_refined.then_some(&class.labels))).or_insert(next)
+        }));
+        let mut parts = vec![GroupPart::default(); numbers.len()];
+        for member in &self.members {
+            let number = by_class[member.class as usize];
+            let part = &mut parts[number];
+            part.id = if self.is_refined { number as u64 } else { self.class(member).group };
+            part.present += u64::from(member.is_present);
+            part.size += 1;
+        }
+        by_class.into_iter().map(|number| parts[number]).collect()
     }
 
     /// The fewest patients who hide each other, including those who have left.

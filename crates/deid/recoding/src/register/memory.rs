@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_risk::{Arrival, Attendance, ClassShares, CumulativeRisk};
+use medveil_risk::{Arrival, Attendance, ClassShares, CumulativeRisk, Membership};
 
 use super::{FrozenLabels, Roll, Spellings};
 use crate::cohort::patient_key;
@@ -58,12 +58,14 @@ impl StudyMemory {
 impl FrozenLabels {
     /// Tells the class of each patient, which counts everybody who was ever delivered in it.
     pub fn memberships(&self) -> impl Fn(u64) -> Option<Arrival> {
-        let groups = self.groups();
+        let parts = self.parts();
         move |patient| {
-            let class = self.class(self.member(patient)?);
-            let (labelled, size) = groups[&class.group];
-            let membership = medveil_risk::Membership { class: class.group, labelled, size };
-            Some(Arrival { intake: class.intake, cover: 1.0, class: Some(membership) })
+            let member = self.member(patient)?;
+            let part = parts[member.class as usize];
+            // A smaller part only lacks members who have left, or who are not in one of its tables.
+            let size = if self.is_refined { part.size.max(self.class_size) } else { part.size };
+            let membership = Membership { class: part.id, labelled: part.present, size };
+            Some(Arrival { intake: self.class(member).intake, cover: 1.0, class: Some(membership) })
         }
     }
 
