@@ -74,6 +74,12 @@ fn three_hospitals_answer_together_and_only_the_requester_can_read_it() {
     assert!(said.code == Some(1) && said.all().contains("pending"), "{}", said.all());
     ok(1, &format!("request vote {job} --approve"));
 
+    // Exact figures leave only with the approval of each hospital.
+    wait_for("the review", Duration::from_secs(120), || {
+        (run(0, &format!("job review show {job}")).code == Some(0)).then_some(())
+    });
+    (0..ASKER).for_each(|member| drop(ok(member, &format!("job review release {job}"))));
+
     // This node has no custodian. It gets the sealed answer from the combiner's.
     let at = trial.network.url(ASKER);
     let after = ok(ASKER, &format!("job show {job}"))["height"].clone();

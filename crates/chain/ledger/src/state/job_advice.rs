@@ -56,7 +56,7 @@ impl JobFault {
                  （如 E11.900，而非 E11）、合并小的分组，或放宽筛选条件。",
             ),
             JobFault::NoSolution => Text::new(
-                "Leave out a predictor that repeats another, or that decides the outcome by itself.",
+                "Leave out a predictor that repeats another, or that alone decides the outcome.",
                 "请去掉与其他自变量重复、或单独即可决定结局的自变量。",
             ),
             JobFault::Budget => Text::new(

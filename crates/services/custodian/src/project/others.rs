@@ -50,7 +50,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
         let mut others = Vec::new();
         for (release, version, own) in posted {
-            // The releases of a repeated request are one project, and the latest has all its labels.
+            // A repeated request's releases are one project, and the latest has all its labels.
             let keys = self.release_keys(own.value.request, dataset)?;
             if !projects.insert(keys.first_release(release)) {
                 continue;

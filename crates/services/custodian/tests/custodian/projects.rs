@@ -269,7 +269,7 @@ fn a_second_project_keeps_the_labels_of_the_first_or_is_refused() {
     };
     let files = [("visits.csv".to_owned(), export(&mut (1..=60)))];
     let world = World::new(1).holding(files, builtin::text("research-cohort").unwrap());
-    let world = world.consenting((1..=100).filter(|number| number % 3 > 0));
+    let world = world.consenting((1..=100).filter(|number| number % 3 == 0));
     world.chain().adopt_newest_rules();
     let everybody = |terms: &mut Terms| terms.consent = ConsentMode::OptOut;
     let labels = |project| {
@@ -288,10 +288,10 @@ fn a_second_project_keeps_the_labels_of_the_first_or_is_refused() {
     assert!(after.len() == 100 && before.iter().all(|(patient, own)| after[patient] == *own));
     assert_eq!(audited(&world, second, 100).verdict, Verdict::Passed);
 
-    // Only two of three patients have consented, so this cohort cuts across the groups.
+    // Only a third of the patients have consented, so this cohort cuts across the groups.
     let third = world.request("third", |_| {});
     let turn = world.keeper().turn().unwrap();
-    assert!(world.posted(third).is_none());
+    assert!(world.posted(third).is_none(), "{:?} beside {after:?}", labels(third));
     assert_eq!(turn.ended.last().unwrap().3, "custodian.other_project");
 }
 

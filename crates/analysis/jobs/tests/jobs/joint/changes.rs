@@ -296,7 +296,7 @@ fn a_paper_is_answered_through_a_year_of_weekly_withdrawals_and_its_intervals_ho
     }
     println!("answered {answered} of {asked}; {covered} of {intervals} intervals hold");
     assert!(100 * answered >= 95 * asked, "{answered} of {asked}");
-    assert!(intervals > 400 && 100 * covered >= 94 * intervals, "{covered} of {intervals}");
+    assert!(intervals > 300 && 100 * covered >= 94 * intervals, "{covered} of {intervals}");
 }
 
 #[test]

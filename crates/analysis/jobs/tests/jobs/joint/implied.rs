@@ -88,7 +88,9 @@ fn every_count_that_an_answer_prints_is_in_the_history() {
         let hospitals = wards(1, 40, 0.6);
         let answer = ask(&hospitals, &question).unwrap();
         let path = hospitals.path("told", 0).join(format!("{}.told", answer.digest()));
-        let recorded = counts(&serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap());
+        let entry = std::fs::read(path).unwrap();
+        let head = entry.split(|byte| *byte == b'\n').next().unwrap();
+        let recorded = counts(&serde_json::from_slice(head).unwrap());
         for count in counts(&json(&answer)) {
             assert!(recorded.contains(&count), "{count} in {}", answer.to_json());
         }
