@@ -73,6 +73,9 @@ enum Entry {
     },
 }
 
+/// Takes one entry from a cell and its noise.
+type EntryOfCell<'a> = dyn Fn(&Shown, Option<&CellPrecision>) -> Result<Entry, Hidden> + 'a;
+
 impl TableOneOptions {
     pub(crate) fn check(&self, question: &Question) -> Result<(), JobError> {
         let invalid = |problem: Message| JobError::question("table-one", problem);
@@ -156,7 +159,7 @@ impl TableOne {
     fn new(base: &Table, precision: &[Option<CellPrecision>], measures: &[Measure]) -> TableOne {
         let groups = base.cells.iter().map(|cell| cell.by.first().cloned().flatten()).collect();
         let mut table = TableOne { groups, rows: Vec::new() };
-        let row = |entry: &dyn Fn(&Shown, Option<&CellPrecision>) -> Result<Entry, Hidden>| {
+        let row = |entry: &EntryOfCell<'_>| {
             let cells = base.cells.iter().map(|cell| &cell.by);
             Vec::from_iter(cells.map(|by| entry(shown(base, by)?, noise(base, precision, by))))
         };

@@ -72,7 +72,7 @@ impl Study {
             let [old, new] = [before, now].map(|own| state.patients.get(&own.number));
             let count = old.zip(new).map(|(old, new)| old.difference(new) as u32);
             let patients = count.filter(|count| *count > 0 && entry.delivery.is_some());
-            if patients.is_none_or(|count| count < u32::from(MIN_PATIENTS)) {
+            if patients.is_none_or(|count| count < MIN_PATIENTS) {
                 let new_lines = new_lines(outputs, &self.kept("results", entry.run.number)?);
                 changes.push(DataChange { run: entry.run.number, patients, new_lines });
             }

@@ -187,6 +187,8 @@ impl Life {
         for mut row in self.rows(to, "patients.csv") {
             row.remove("patient_id");
             let known = patients.entry(row.remove("glucose").unwrap()).or_default();
+            // An empty cell fits every value, as a missing column does.
+            row.retain(|_, label| !label.is_empty());
             row.into_iter()
                 .for_each(|(name, label)| _ = known.entry(name).or_default().insert(label));
         }
