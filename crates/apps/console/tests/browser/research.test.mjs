@@ -215,7 +215,8 @@ task(12, "a researcher builds a study and reads its answer", async ({ actAs, say
   assert.ok(lines.some((line) => line.sex.includes("Table 1")));
   assert.ok(Number(total.patients) > 600 && groups.length === 2, JSON.stringify(total));
   const report = u.scope.getByTitle(say("Answer", "查询结果")).contentFrame();
-  await report.getByRole("cell", { name: total.patients, exact: true }).first().waitFor();
+  const withInterval = new RegExp(`^${total.patients}\\s*\\[\\d+, \\d+\\]$`);
+  await report.getByRole("cell", { name: withInterval }).first().waitFor();
   await report.getByRole("img", { name: say("Patients by sex", "各组患者数") }).first().waitFor();
   assert.equal(await statusFor(committee, `/api/v1${new URL(u.page.url()).pathname}/result`), 403);
 });
