@@ -376,7 +376,7 @@ task("study", "the next delivery keeps its study's edits, in five steps", async 
     await u.click(["Create it again", "重新生成"]);
     await u.fill(["Recipient", "接收方"], "South Institute");
     await u.click(CREATE);
-    await u.see(["choose a new study name", "请另取研究名称"]);
+    await u.see(["give each recipient a study of its own", "另一接收方将得到相同的假名"]);
   } finally {
     await desk.stop();
   }
