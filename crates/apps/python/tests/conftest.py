@@ -2,6 +2,7 @@
 
 import os
 import random
+import shutil
 
 import medveil
 import pyarrow
@@ -39,6 +40,12 @@ def key(tmp_path):
     path = tmp_path / "hospital.key"
     medveil.new_key(path)
     return path
+
+
+@pytest.fixture
+def twin_key(key, tmp_path_factory):
+    """A copy of the key from before its first use, which so has studies of its own."""
+    return shutil.copy(key, tmp_path_factory.mktemp("twin"))
 
 
 @pytest.fixture

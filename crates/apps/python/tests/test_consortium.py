@@ -27,6 +27,7 @@ path = "extract"
 key = "data.key"
 patient = "patient_id"
 """
+REVIEWER = "net/hospital-1/keys/administrator.key"
 BY_SEX = {"kind": "table", "title": "By sex", "from": "visits", "by": [{"column": "sex"}]}
 
 
@@ -82,7 +83,13 @@ def test_a_query_ends_with_a_data_frame_or_a_named_exception(
     def submit(changes: dict[str, str], contract: str = "hospital-1/open") -> medveil.Job:
         return consortium.submit({**BY_SEX, **changes}, contract=contract, ethics="approval.txt")
 
-    frame = medveil.Job(consortium, submit({}).id).result(out="answer").to_pandas()
+    # An exact answer waits for the hospital's review.
+    job, deadline = medveil.Job(consortium, submit({}).id), time.monotonic() + 120
+    release = [os.environ["MEDVEIL"], "job", "review", "release", job.id, "--account", REVIEWER]
+    while subprocess.run(release, check=False, capture_output=True).returncode != 0:
+        assert time.monotonic() < deadline, "the answer was not held"
+        time.sleep(0.5)
+    frame = job.result(out="answer").to_pandas()
     assert dict(zip(frame["sex"], frame["patients"])) == {"(all)": 90, "F": 30, "M": 60}
     assert Path("answer/job.evidence").exists()
     with pytest.raises(medveil.DataError, match="chart"):

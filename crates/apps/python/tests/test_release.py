@@ -3,7 +3,6 @@
 import html
 import json
 import os
-import shutil
 import signal
 import subprocess
 import threading
@@ -40,14 +39,13 @@ def test_the_figures_follow_the_recipient_and_the_workload(visits, plan):
 
 
 @pytest.mark.skipif("MEDVEIL" not in os.environ, reason="the command is not named")
-def test_the_command_makes_the_same_release(visits, plan, key, tmp_path):
+def test_the_command_makes_the_same_release(visits, plan, key, twin_key, tmp_path):
     pyarrow.parquet.write_table(visits, tmp_path / "table.parquet", compression="zstd")
     (tmp_path / "plan.toml").write_text(plan.text)
     command = [os.environ["MEDVEIL"], "deid", tmp_path / "table.parquet", "--key", key]
     more = ["--plan", tmp_path / "plan.toml", "--study", "s", "--out", tmp_path / "by-command"]
     subprocess.run([*command, *more], check=True)
-    # A copy of the key has no record of the study, so this is a first delivery too.
-    release = plan.apply(visits, key=shutil.copy(key, tmp_path / "copy.key"), study="s")
+    release = plan.apply(visits, key=twin_key, study="s")
     assert pyarrow.parquet.read_table(tmp_path / "by-command/table.parquet") == release.table
     receipt = json.loads((tmp_path / "by-command/receipt.json").read_text())
     ours = release.receipt

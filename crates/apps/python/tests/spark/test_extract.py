@@ -72,10 +72,11 @@ def test_the_guide_releases_five_tables_like_one_machine(spark, tmp_path, monkey
         exec(block, made)
     tables = {name: frame.toArrow() for name, frame in made["tables"].items()}
     spark.conf.unset("spark.sql.files.maxPartitionBytes")
-    # Each copy of the key starts its own record, so these runs do not reuse Spark's labels.
+    # Without its count of disclosures, a copy of the key does not reuse Spark's labels.
+    secret = "".join(Path("hospital.key").read_text().splitlines(keepends=True)[:2])
     for folder in ("python", "command"):
         os.mkdir(folder)
-        shutil.copy("hospital.key", folder)
+        Path(shutil.copy("hospital.key", folder)).write_text(secret)
     plan = medveil.Plan("research-cohort")
     assert len(tables) == 5
     single = plan.apply(tables, key="python/hospital.key", study="dm-2026")
@@ -106,7 +107,7 @@ def test_the_public_omop_extract_is_released_like_on_one_machine(frames, key, tm
     assert_same(release, plan.apply(tables, key=key))
 
 
-def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, tmp_path):
+def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, twin_key, tmp_path):
     # One record more than a shard holds.
     patients = [at // 64 for at in range(2**18 + 1)]
     table = pyarrow.table(
@@ -118,20 +119,16 @@ def test_a_large_cohort_is_recoded_in_shards_like_on_one_machine(frames, key, tm
     )
     plan, tables = medveil.Plan("research-cohort"), {"visits": table}
     release = medveil.spark.deidentify(frames(tables), plan, key, out=tmp_path / "out")
-    # Otherwise the second run would only keep the labels of the first.
-    shutil.rmtree(f"{key}.studies")
-    single = plan.apply(tables, key=key)
+    single = plan.apply(tables, key=twin_key)
     assert_same_decisions(release, single)
     assert 0 < single.figures["conclusion"]["lower_guess"] <= 0.2
 
     # The woman joins an earlier group, and the child has to wait.
     newcomers = {"patient_id": ["P999998", "P999999"], "sex": ["F", "F"], "age": [40, 5]}
     later = {"visits": pyarrow.concat_tables([table, pyarrow.table(newcomers)])}
-    other_key = shutil.copy(key, tmp_path / "other.key")
-    shutil.copytree(f"{key}.studies", f"{other_key}.studies")
     second = medveil.spark.deidentify(frames(later), plan, key, out=tmp_path / "second")
     assert second.figures["delivery"]["added"] == second.figures["delivery"]["waiting"] == 1
-    assert_same_decisions(second, plan.apply(later, key=other_key))
+    assert_same_decisions(second, plan.apply(later, key=twin_key))
     rows = written(second.folder / "visits.parquet").sort_by("patient_id")
     earlier = single.tables["visits"].sort_by("patient_id")
     assert rows.filter(pyarrow.compute.is_in(rows["patient_id"], earlier["patient_id"])) == earlier
@@ -158,7 +155,7 @@ def test_tables_that_identify_patients_when_joined_are_refused(frames, shuffled,
     assert sorted(os.listdir(tmp_path)) == ["first", "hospital.key", "hospital.key.studies"]
 
 
-def test_dropped_patients_leave_tables_that_are_written_earlier(frames, key, tmp_path):
+def test_dropped_patients_leave_tables_that_are_written_earlier(frames, key, twin_key, tmp_path):
     patients = [f"P{at:06}" for at in range(400)]
     consents = {"patient_id": patients, "consent": ["no", "yes", "yes", "yes"] * 100}
     sexes = {"patient_id": patients, "sex": ["F", "M"] * 200}
@@ -166,8 +163,7 @@ def test_dropped_patients_leave_tables_that_are_written_earlier(frames, key, tmp
     plan = medveil.Plan.from_text(CONSENTING)
     release = medveil.spark.deidentify(frames(tables), plan, key, out=tmp_path / "out")
     assert written(release.folder / "patients.parquet").num_rows == 300
-    shutil.rmtree(f"{key}.studies")
-    assert_same_decisions(release, plan.apply(tables, key=key))
+    assert_same_decisions(release, plan.apply(tables, key=twin_key))
 
 
 def numbered(visits):

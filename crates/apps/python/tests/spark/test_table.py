@@ -88,13 +88,11 @@ def thirds(table):
     return table.slice(0, 1001), table.slice(0, 0), table.slice(1001, 4500), table.slice(5501)
 
 
-def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, tmp_path, logs):
+def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, twin_key, tmp_path, logs):
     plan, out = medveil.Plan.from_text(WHOLE), tmp_path / "release"
     # Under one key in twenty, two patients have the same eight digits. Under this one, none do.
     key.write_text(f"medveil-key-v1\n{hashlib.sha256(b'key').hexdigest()}\n")
-    single = plan.apply(years, key=key, study="s")
-    # Without the study's record, Spark makes a first delivery too.
-    shutil.rmtree(tmp_path / "hospital.key.studies")
+    single = plan.apply(years, key=shutil.copy(key, twin_key), study="s")
     release = medveil.spark.deidentify(
         spread(*thirds(years)), plan, key, study="s", out=out, files=3
     )
@@ -158,12 +156,10 @@ def test_a_small_random_table_is_refused_as_on_a_single_machine(spark, key, tmp_
         "tele-consultation",
     ],
 )
-def test_built_in_plans_release_the_records_of_a_single_machine(name, spread, years, key, tmp_path):
+def test_built_in_plans_release_the_records_of_a_single_machine(name, spread, years, key, twin_key, tmp_path):
     parts = years.slice(0, 300), years.slice(3000, 300)
     plan, out = medveil.Plan(name), tmp_path / "release"
-    single = plan.apply(pyarrow.concat_tables(parts), key=key, study="s")
-    # Otherwise the second run would be the study's second delivery.
-    shutil.rmtree(f"{key}.studies")
+    single = plan.apply(pyarrow.concat_tables(parts), key=twin_key, study="s")
     release = medveil.spark.deidentify(spread(*parts), plan, key, study="s", out=out)
     assert single.table.num_rows == 600
     assert_same_decisions(release, single)
