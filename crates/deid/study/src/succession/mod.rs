@@ -50,6 +50,8 @@ pub use self::messages::{lost_register, stop};
 pub struct Succession {
     is_delivery: bool,
     has_restarted: bool,
+    /// The patients whose labels a restart has given up, and why they cannot be continued.
+    abandoned: Option<(Roll, Message)>,
     before: Register,
     /// `None` unless the run freezes labels.
     labelling: Option<Labelling>,
@@ -85,7 +87,9 @@ impl Succession {
         };
         let change = changes::obstacle(&succession.before.memory.needs, request);
         match change.filter(|_| succession.before.deliveries > 0) {
-            Some(_) if !is_named(request) && request.earlier.is_empty() => succession.restart(),
+            Some(reason) if !is_named(request) && request.earlier.is_empty() => {
+                succession.restart_with_others(request, reason);
+            }
             Some(reason) => return Err(stop(request, reason)),
             None => {}
         }
@@ -93,7 +97,9 @@ impl Succession {
             (LocalRecoding::frozen_class_size(request.plan), &succession.before.labels);
         let frozen = labels.class_size;
         match k.filter(|k| *k > frozen && !labels.is_empty()) {
-            Some(_) if succession.is_tentative(request) => succession.restart(),
+            Some(k) if succession.is_tentative(request) => {
+                succession.restart_with_others(request, raised_k(frozen, k));
+            }
             Some(k) => return Err(stop(request, raised_k(frozen, k))),
             None => {}
         }
@@ -301,6 +307,11 @@ impl Succession {
         }
         let (is_frozen, labels) = (self.is_frozen(), self.labels());
         self.complete_roll();
+        if let Some((before, reason)) = self.abandoned.take()
+            && self.roll.patients().any(|patient| before.contains(patient))
+        {
+            return Err(stop(request, reason));
+        }
         if request.study.delivery_terms().register().learn_pseudonyms(self.roll.pseudonyms()) {
             return Err(DatasetError::Returned);
         }
@@ -473,6 +484,15 @@ impl Succession {
             return None;
         };
         Some(reason)
+    }
+
+    /// Begins anew, but only for other patients than the recipient has. Those would get their
+    /// pseudonyms again, with labels that cut across the first.
+    fn restart_with_others(&mut self, request: &Request<'_>, reason: Message) {
+        if !request.study.delivery_terms().is_first && !self.before.labels.is_empty() {
+            self.abandoned = Some((std::mem::take(&mut self.before.roll), reason));
+        }
+        self.restart();
     }
 
     fn restart(&mut self) {
