@@ -42,6 +42,11 @@ pub enum EnclaveError {
          请托管方用 `medveil enclave withdraw` 更正或忽略该记录"
     )]
     Withdrawals,
+    #[error(
+        "the recipient's account lacks these data; the host must run `medveil enclave load` again"
+    )]
+    #[coded("enclave.state", "接收方台账尚未登记这批数据；请托管方重新运行 `medveil enclave load`")]
+    NotEntered,
     #[error("there is no run {0}")]
     #[coded("enclave.state", "没有第 {_0} 次运行")]
     NoRun(u32),

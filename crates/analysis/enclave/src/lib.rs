@@ -39,8 +39,9 @@ pub use crate::error::EnclaveError;
 pub use crate::key::HostKey;
 pub use crate::script::Script;
 pub use crate::study::{
-    Admission, DataChange, Decision, Extract, Held, Member, Overview, RegisterLock, Role, Run,
-    RunView, SignedRun, Signing, Status, Study, Submission, Withdrawal,
+    Admission, DataChange, Decision, Extract, Held, Holdings, Member, Overview, Recipient,
+    RegisterLock, ReleasedRun, Role, Run, RunView, SignedRun, Signing, Status, Study, Submission,
+    Withdrawal,
 };
 
 /// Texts by their relative paths.

@@ -118,6 +118,11 @@ impl Share {
 }
 
 impl ShareKey {
+    /// A secret number for a text.
+    pub(crate) fn hash(&self, text: &str) -> u64 {
+        self.0.hash(text.as_bytes())
+    }
+
     pub(crate) fn new(key: &Prf) -> ShareKey {
         // Fingerprints are the tags of patients' ids, and no id begins with a zero byte.
         let tag = key.tag(&[b"\0shares"]);

@@ -150,6 +150,16 @@ impl Selection {
         tables: &[TableColumns],
         key: &Prf,
     ) -> Result<Selection, JobError> {
+        Selection::with_fingerprints(question, tables, key, |id| people::fingerprint(key, id))
+    }
+
+    /// Like [`new`](Selection::new), with other fingerprints than those of the history.
+    pub(crate) fn with_fingerprints(
+        question: &Question,
+        tables: &[TableColumns],
+        key: &Prf,
+        fingerprint: impl Fn(&str) -> u64,
+    ) -> Result<Selection, JobError> {
         let seen = Seen::new(tables, &question.from)?;
         let patients = seen.patients(question.patient.as_deref())?;
         let mut selection = Selection {
@@ -170,7 +180,7 @@ impl Selection {
                 let identity = cell::identity(&patients.labels[label]);
                 (!cell::is_missing(&identity)).then(|| {
                     *numbers.entry(identity).or_insert_with_key(|identity| {
-                        selection.fingerprints.push(people::fingerprint(key, identity));
+                        selection.fingerprints.push(fingerprint(identity));
                         selection.fingerprints.len() as u32 - 1
                     })
                 })

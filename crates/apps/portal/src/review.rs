@@ -3,7 +3,7 @@
 use maud::{Html, html};
 use medveil_enclave::check::{Checked, LOG, has_small_count};
 use medveil_enclave::report::{self, both};
-use medveil_enclave::{Held, RunView, Status};
+use medveil_enclave::{Held, Holdings, RunView, Status};
 use medveil_page::{name, say};
 
 use crate::pages::{self, Place};
@@ -58,10 +58,13 @@ pub(crate) fn recorded(status: Status) -> Html {
 fn decision_forms(held: &Held, declined: &[String], token: &str) -> Html {
     html! {
         h2 { (say("Held outputs", "待审结果")) }
-        @if !held.changes.is_empty() { ul .warnings { @for change in &held.changes {
-            @let warning = change.warning();
+        @if !held.warnings().is_empty() { ul .warnings { @for warning in held.warnings() {
             li { (say(&warning.en, &warning.zh)) }
         } } }
+        @if !held.other_disclosures().is_empty() { details {
+            summary { (say(Holdings::TITLE.en, Holdings::TITLE.zh)) }
+            ul { @for line in held.other_disclosures() { li { (say(&line.en, &line.zh)) } } }
+        } }
         form method="post" {
             input type="hidden" name="token" value=(token);
             @for checked in &held.outputs {
@@ -114,7 +117,7 @@ fn output(output: &Checked, held: &Held, is_declined: bool) -> Html {
                     } }
                 }
                 (report::file(&output.name, text, true))
-                @let is_plain = !is_marked && !output.lists_values && held.changes.is_empty();
+                @let is_plain = !is_marked && !output.lists_values && held.warnings().is_empty();
                 label {
                     input type="checkbox" name="file" value=(output.name)
                         checked[is_plain && output.name != LOG && !is_declined];

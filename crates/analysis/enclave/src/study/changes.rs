@@ -5,14 +5,27 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_anonymity::fingerprint::{SEED, push};
+use foldhash::HashMap;
+use medveil_anonymity::fingerprint::{SEED, push, spread};
 use medveil_anonymity::sketch::Sketch;
-use medveil_dummy::MIN_PATIENTS;
 use medveil_words::{Words, words};
 use serde::{Deserialize, Serialize};
 
 use super::{Held, State, Status, Study};
-use crate::{Files, Link, Result, Table};
+use crate::evidence::Delivery;
+use crate::{Column, Files, Link, Result, Table, Values};
+
+/// Fewer changed patients do not hide each other. Queries have the same minimum.
+const FEWEST_CHANGED: u32 = 11;
+
+/// Stands for the rows of a delivery.
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Contents {
+    /// Its patients, with the rows that name them.
+    patients: Sketch,
+    /// A digest of the rows of its other tables.
+    other_rows: u64,
+}
 
 /// A released run whose data differ from a held run's by only a few patients.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -62,17 +75,20 @@ impl Study {
         let mut changes = Vec::new();
         for entry in state.runs.iter().filter(|entry| entry.run.status == Status::Released) {
             // A run that does not name its delivery may have read any.
+            let contents = |delivery: &Delivery| state.contents.get(&delivery.number);
+            let differs = |before: &&Delivery| match contents(before).zip(contents(now)) {
+                Some((old, new)) => old != new,
+                None => before.tables != now.tables,
+            };
             let mut candidates = state
                 .deliveries
                 .iter()
                 .filter(|before| entry.delivery.is_none_or(|number| number == before.number));
-            let Some(before) = candidates.rfind(|before| before.tables != now.tables) else {
-                continue;
-            };
-            let [old, new] = [before, now].map(|own| state.patients.get(&own.number));
-            let count = old.zip(new).map(|(old, new)| old.difference(new) as u32);
+            let Some(before) = candidates.rfind(differs) else { continue };
+            let both = contents(before).zip(contents(now));
+            let count = both.map(|(old, new)| old.patients.difference(&new.patients) as u32);
             let patients = count.filter(|count| *count > 0 && entry.delivery.is_some());
-            if patients.is_none_or(|count| count < MIN_PATIENTS) {
+            if patients.is_none_or(|count| count < FEWEST_CHANGED) {
                 let new_lines = new_lines(outputs, &self.kept("results", entry.run.number)?);
                 changes.push(DataChange { run: entry.run.number, patients, new_lines });
             }
@@ -81,11 +97,22 @@ impl Study {
     }
 }
 
-/// Adds a row of a delivery to the sketch of its patients.
-pub(super) fn add_row(sketch: &mut Sketch, table: &Table, row: &[String]) {
-    if let Link::Patient(at) = table.link {
-        let record = row.iter().fold(SEED, |all, cell| push(all, cell));
-        sketch.add_record(push(SEED, &row[at]), record);
+impl Contents {
+    /// Adds a row. `keys` has the lasting key of each pseudonym, unless those last themselves.
+    pub(super) fn add_row(&mut self, table: &Table, row: &[String], keys: &HashMap<&str, u64>) {
+        // Each load draws new pseudonyms, so they must not count as a change.
+        let is_value = |(column, _): &(&Column, &String)| {
+            !matches!(column.values, Values::Pseudonym | Values::IntegerPseudonym | Values::Serial)
+        };
+        let cells = table.columns.iter().zip(row).filter(is_value);
+        let record = cells.fold(SEED, |all, (_, cell)| push(all, cell));
+        match table.link {
+            Link::Patient(at) => {
+                let patient = keys.get(row[at].as_str()).map(|key| spread(*key));
+                self.patients.add_record(patient.unwrap_or_else(|| push(SEED, &row[at])), record);
+            }
+            _ => self.other_rows = self.other_rows.wrapping_add(spread(record)),
+        }
     }
 }
 

@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead};
 use std::num::NonZeroU16;
 
-use medveil_anonymity::sketch::Sketch;
 use medveil_deid_core::refusers::patient_key;
 use medveil_dummy::{PatientFinder, Profile};
 use medveil_persons::register::{Patient, PatientKey, Register};
 use medveil_words::Language;
 use sha2::{Digest, Sha256};
 
+use super::changes::Contents;
 use super::store::DeliveryFiles;
-use super::{Overview, State, Status, Study, changes, today};
+use super::{Overview, State, Status, Study, today};
 use crate::evidence::{self, Delivery, Statement};
 use crate::key::random;
 use crate::{EnclaveError, Files, Link, Result, Source, Table, csv};
@@ -101,7 +101,7 @@ impl Study {
             state.data_key = None;
             state.unchecked_withdrawals.clear();
             state.register = None;
-            state.patients.clear();
+            state.contents.clear();
             state.move_runs(&[Status::Waiting, Status::Running, Status::Held], Status::Stopped);
             let destroyed = state.overview.destroyed.get_or_insert_with(today).clone();
             Ok(Statement {
@@ -160,11 +160,12 @@ impl Study {
 
         let mut finder = PatientFinder::new(&state.tables, |it: &str| withdrawn.contains(it));
         let (mut tables, mut removed) = (BTreeMap::new(), BTreeSet::new());
-        let mut patients = Sketch::default();
+        let keys = roster.iter().map(|entry| (entry.pseudonym.as_str(), entry.key)).collect();
+        let mut contents = Contents::default();
         for table in &state.tables {
             let digest = copy_rows(table, source, &files, |row| {
                 let Some(patient) = finder.find(table, row) else {
-                    changes::add_row(&mut patients, table, row);
+                    contents.add_row(table, row, &keys);
                     return true;
                 };
                 removed.insert(patient);
@@ -183,7 +184,7 @@ impl Study {
             inexact,
             releases,
         });
-        state.patients.insert(number as u32, patients);
+        state.contents.insert(number as u32, contents);
         state.data_key = Some(key);
         state.move_runs(&[Status::Running, Status::Held], Status::Stopped);
         Ok(removed.len())

@@ -15,6 +15,7 @@
 mod changes;
 mod data;
 mod members;
+mod recipient;
 mod review;
 mod runner;
 mod runs;
@@ -27,7 +28,6 @@ use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use medveil_anonymity::sketch::Sketch;
 use medveil_errors::Coded;
 use medveil_platform::private::{self, StagedFile};
 use medveil_sandbox::SandboxError;
@@ -37,6 +37,7 @@ use serde::{Deserialize, Serialize};
 pub use self::changes::DataChange;
 pub use self::data::Extract;
 pub use self::members::{Member, Role};
+pub use self::recipient::{Holdings, Recipient, ReleasedRun};
 pub use self::review::{Decision, Held};
 pub use self::runner::Admission;
 pub use self::runs::{Run, RunView, Status, Submission};
@@ -82,9 +83,9 @@ struct State {
     /// The budget of the current dummy tables.
     epsilon: u16,
     deliveries: Vec<Delivery>,
-    /// By the number of a delivery, its patients with their rows.
+    /// By the number of a delivery, what tells how it differs from another.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    patients: BTreeMap<u32, Sketch>,
+    contents: BTreeMap<u32, changes::Contents>,
     /// The key of the latest delivery and its held outputs. Earlier keys are forgotten.
     data_key: Option<[u8; 32]>,
     /// The number of the file with the patients' numbers and withdrawals.
@@ -97,6 +98,11 @@ struct State {
     #[serde(rename = "withdrawn")]
     unchecked_withdrawals: BTreeSet<String>,
     runs: Vec<runs::Entry>,
+    /// Without one, the study is its own recipient.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    recipient: Option<Recipient>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    holdings: Option<Holdings>,
 }
 
 #[derive(Deserialize)]

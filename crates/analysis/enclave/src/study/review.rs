@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use medveil_words::Language;
+use medveil_words::{Language, Words};
 use serde::{Deserialize, Serialize};
 
-use super::{DataChange, Member, Role, State, Status, Study, label, today};
+use super::{DataChange, Holdings, Member, Role, State, Status, Study, label, today};
 use crate::check::{self, Checked};
 use crate::evidence::{self, Approval, RunRecord, Statement};
 use crate::{APPROVALS, EnclaveError, Files, Outcome, Result, Runtime};
@@ -21,6 +21,9 @@ pub struct Held {
     /// The released runs on nearly the same data. They are found when a reviewer looks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<DataChange>,
+    /// What a named recipient has from elsewhere. It too is added when a reviewer looks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub holdings: Option<Holdings>,
 }
 
 /// A reviewer's decision.
@@ -56,6 +59,7 @@ impl Study {
                 }
                 Decision::Approve(_) if state.is_held => return Err(EnclaveError::Withdrawals),
                 Decision::Approve(files) => {
+                    state.check_entered()?;
                     let open = held.unblocked();
                     if files.is_empty() || !files.iter().all(|name| open.contains_key(name)) {
                         return Err(EnclaveError::Selection);
@@ -85,7 +89,8 @@ impl Study {
             return Err(EnclaveError::NotHeld(number));
         }
         let held: Held = self.data(state)?.held(number)?;
-        Ok(Held { changes: self.changes(state, &held.unblocked())?, ..held })
+        let changes = self.changes(state, &held.unblocked())?;
+        Ok(Held { changes, holdings: state.holdings.clone(), ..held })
     }
 
     fn checked_reason(&self, state: &State, reason: &str) -> Result<String> {
@@ -144,6 +149,17 @@ impl Study {
 }
 
 impl Held {
+    /// Why its outputs may describe a few patients, although each looks harmless by itself.
+    pub fn warnings(&self) -> Vec<Words> {
+        let elsewhere = self.holdings.as_ref().and_then(Holdings::warning);
+        self.changes.iter().map(DataChange::warning).chain(elsewhere.map(Words::from)).collect()
+    }
+
+    /// One line for each disclosure that the recipient has from elsewhere.
+    pub fn other_disclosures(&self) -> &[Words] {
+        self.holdings.as_ref().map_or(&[], |holdings| &holdings.lines)
+    }
+
     /// The files that reviewers can approve.
     pub fn unblocked(&self) -> Files {
         let outputs = self.outputs.iter();

@@ -111,6 +111,7 @@ impl Study {
             runtime: sandbox.runtime(script.interpreter())?,
             outputs: check::screen(finished, tables, data)?,
             changes: Vec::new(),
+            holdings: None,
         }))
     }
 

@@ -7,6 +7,7 @@
 //! answer over several hospitals, each records its own part.
 
 mod entry;
+mod hosted;
 pub(crate) mod repetition;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -132,13 +133,13 @@ impl Told {
         hospitals: &str,
         own: &str,
     ) -> Result<Told, JobError> {
-        Told::read_at_most(folders, key, (hospitals, own), MOST_GROUPS)
+        Told::read_at_most(folders, key, (hospitals, &|name| name == own), MOST_GROUPS)
     }
 
     fn read_at_most(
         (folder, others): (&Path, &[PathBuf]),
         key: &Prf,
-        (hospitals, own): (&str, &str),
+        (hospitals, is_own): (&str, &dyn Fn(&str) -> bool),
         most: usize,
     ) -> Result<Told, JobError> {
         let (key, hospitals) = (hex::encode(key.tag(&[b"told"])), hospitals.to_owned());
@@ -147,7 +148,7 @@ impl Told {
         let (mut jobs, mut known) = (BTreeSet::new(), HashSet::default());
         for path in files(&told.folder, &told.others)? {
             if path.extension().is_none_or(|ending| ending != "told")
-                || path.file_stem().is_some_and(|name| name == own)
+                || path.file_stem().and_then(|name| name.to_str()).is_some_and(is_own)
             {
                 continue;
             }
@@ -366,7 +367,7 @@ mod tests {
     fn a_record_that_is_too_large_refuses_exact_answers_and_still_counts_epsilon() {
         let (folder, key) =
             (tempfile::tempdir().unwrap(), Prf::new(Suite::International, &[1; 32]));
-        let read = || Told::read_at_most((folder.path(), &[]), &key, ("", ""), 2).unwrap();
+        let read = || Told::read_at_most((folder.path(), &[]), &key, ("", &|_| false), 2).unwrap();
         let tell = |name: &str, patient| {
             let mut people = People::default();
             people.add(patient);

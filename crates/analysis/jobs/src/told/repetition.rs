@@ -208,7 +208,10 @@ impl Sketches {
         tables: &[TableColumns],
         key: &Prf,
     ) -> Result<u64, JobError> {
-        let selection = Selection::new(&query.question, tables, key)?;
+        // A basis is compared with no figure, so it can have a faster hash than they have.
+        let secret = ShareKey::new(key);
+        let selection =
+            Selection::with_fingerprints(&query.question, tables, key, |id| secret.hash(id))?;
         let mut records = vec![0_u64; selection.records.len()];
         for (name, column) in &Seen::new(tables, &query.question.from)?.table.columns {
             // A sum does not depend on the order of the columns.

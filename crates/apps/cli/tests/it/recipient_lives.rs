@@ -1,4 +1,5 @@
-//! Seeded lives of releases, queries, withdrawals, newcomers and restores for two recipients.
+//! Seeded lives of releases, queries, scripts, withdrawals, newcomers and restores for two
+//! recipients.
 //!
 //! The search knows nothing of the accounts. It reads only the files that a recipient has received.
 
@@ -10,6 +11,8 @@ const RECIPIENTS: [&str; 2] = ["River University", "Harbour College"];
 const TRAITS: [&[&str]; 3] = [&["sex", "birth_date"], &["sex"], &["marital_status"]];
 const K: usize = 5;
 const THRESHOLD: u64 = 11;
+const COUNT: &str = "rows = len(open('data/patients.csv').readlines()) - 1
+open('output/answer.csv', 'w').write(f'patients\\n{rows}\\n')";
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
@@ -24,6 +27,10 @@ enum Step {
         to: usize,
         since: u32,
         is_exact: bool,
+    },
+    /// A hosted script that counts all patients.
+    Script {
+        to: usize,
     },
     Withdraw(usize),
     Admit(usize),
@@ -100,6 +107,7 @@ impl Life {
                 let rules = if is_exact { "--rules cms" } else { "" };
                 self.disclose(number, to, &format!("job run q.toml patients.csv {rules}"));
             }
+            Step::Script { to } => self.run_script(number, to),
             Step::Withdraw(count) => drop(self.patients.drain(100..100 + count)),
             Step::Admit(count) => {
                 self.patients.extend(self.next_patient..self.next_patient + count);
@@ -135,6 +143,45 @@ impl Life {
         let said = self.home.run(&args);
         assert_eq!(said.code == Some(0), self.home.path(&out).exists(), "{}", said.all());
         self.received[to].extend((said.code == Some(0)).then_some(out));
+    }
+
+    /// The reviewers know nothing but what they are shown, and approve unless it warns them.
+    fn run_script(&mut self, number: usize, to: usize) {
+        let home = &self.home;
+        let ok = |line: &str| home.ok(&Vec::from_iter(line.split_whitespace())).stdout;
+        let study = if self.forgets { format!("hosted{number}") } else { format!("hosted{to}") };
+        if !home.path(&study).exists() {
+            ok(&format!("enclave create {study} --name {study} --purpose Counting"));
+            ok(&format!(
+                "review patients.csv --schema {study}.toml --plan {study}/plan.toml --by Lin \
+                 --confirm all"
+            ));
+            for (role, name) in [("researcher", "a"), ("reviewer", "b"), ("reviewer", "c")] {
+                let code = ok(&format!("enclave invite {study} --{role} {name}"));
+                home.write(&format!("{study}.{name}"), code);
+            }
+        }
+        let schema = format!("{study}.toml");
+        let mut load = vec!["enclave", "load", &study, "patients.csv", "--schema", &schema];
+        if !self.forgets {
+            load.extend(["--key", "k.key", "--recipient-name", RECIPIENTS[to]]);
+        }
+        home.ok(&load);
+
+        home.write("count.py", COUNT);
+        let said = ok(&format!("enclave submit {study} count.py --title n --code {study}.a"));
+        let run = said.split_whitespace().next().unwrap();
+        ok(&format!("enclave run {study}"));
+        let review = |by: &str, decision: &str| {
+            ok(&format!("enclave review {study} {run} --code {study}.{by} {decision}"))
+        };
+        if review("b", "").contains("only a few patients") {
+            review("b", "--refuse Differences");
+            return;
+        }
+        ["b", "c"].into_iter().for_each(|by| drop(review(by, "--approve answer.csv")));
+        ok(&format!("enclave fetch {study} {run} --out out{number}"));
+        self.received[to].push(format!("out{number}/output"));
     }
 
     fn disclosures(&self) -> usize {
@@ -234,6 +281,7 @@ fn without_accounts_the_search_finds_each_leak_and_with_them_none() {
         (vec![query(1949), Step::Withdraw(1), query(1949)], Leak::ExactDifference),
         (vec![query(1949), query(1950)], Leak::ExactDifference),
         (vec![release(0, 0, true), release(0, 2, true)], Leak::SmallClass),
+        (vec![release(0, 0, false), release(0, 2, false)], Leak::SmallClass),
         (vec![release(0, 0, false), release(1, 0, false)], Leak::SharedPseudonyms),
     ] {
         assert_eq!(live(true, steps.clone()).search(), [leak].into(), "{steps:?}");
@@ -241,12 +289,46 @@ fn without_accounts_the_search_finds_each_leak_and_with_them_none() {
     }
 }
 
+fn seeds(usual: u64) -> impl Iterator<Item = u64> {
+    1..=std::env::var("MEDVEIL_LIVES").map_or(usual, |count| count.parse().unwrap())
+}
+
 #[test]
 fn no_life_lets_a_recipient_single_out_a_patient() {
-    let lives = std::env::var("MEDVEIL_LIVES").map_or(3, |count| count.parse().unwrap());
-    for seed in 1..=lives {
+    for seed in seeds(3) {
         let life = live(false, draw(seed).take(30));
         assert_eq!(life.search(), [].into(), "seed {seed}");
         assert!(life.received.iter().flatten().count() >= 5, "seed {seed}");
+    }
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
+fn a_script_differs_from_no_answer_or_script_by_a_few_patients() {
+    let (script, query) =
+        (Step::Script { to: 0 }, Step::Query { to: 0, since: 1950, is_exact: true });
+    for steps in [vec![script, query], vec![query, script], vec![script, Step::Withdraw(1), script]]
+    {
+        assert_eq!(live(true, steps.clone()).search(), [Leak::ExactDifference].into(), "{steps:?}");
+        assert_eq!(live(false, steps.clone()).search(), [].into(), "{steps:?}");
+    }
+    let ordinary = live(false, [script, script, Step::Admit(40), script]);
+    assert_eq!(ordinary.received[0].len(), 3);
+}
+
+#[test]
+#[ignore = "needs a sandbox"]
+fn no_life_with_scripts_lets_a_recipient_single_out_a_patient() {
+    for seed in seeds(1) {
+        // A script takes the place of each query with noise.
+        let steps = draw(seed).take(30).map(|step| match step {
+            Step::Query { to, is_exact: false, .. } => Step::Script { to },
+            other => other,
+        });
+        let life = live(false, std::iter::once(Step::Script { to: 0 }).chain(steps));
+        assert_eq!(life.search(), [].into(), "seed {seed}");
+        let listed = life.home.ok(&["recipients", "--key", "k.key"]).stdout;
+        let received = life.received.iter().flatten().filter(|out| out.ends_with("output"));
+        assert_eq!(listed.matches("outputs of hosted").count(), received.count(), "seed {seed}");
     }
 }

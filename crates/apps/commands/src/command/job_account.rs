@@ -4,12 +4,12 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::refusers::patient_key;
-use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
-use medveil_errors::{Coded, message};
+use medveil_deid_core::study::{MasterKey, Prf};
+use medveil_errors::message;
 use medveil_jobs::{Output, Query, Records, Told};
 use medveil_platform::{paths, private};
 use medveil_run::key_file;
-use medveil_run::recipients::{Accounts, Answer, Disclosure, Kind};
+use medveil_run::recipients::{Accounts, Answer, Disclosure, Kind, with_subfolders};
 use medveil_steward::command::{now, read_key, recipients};
 use medveil_steward::failure::Failure;
 
@@ -46,7 +46,7 @@ impl Recipient {
         let accounts = recipients::open(&key_file, &master)?;
         accounts.check_answers(name.as_deref()).map_err(Failure::refusal)?;
 
-        let key = Study::new(&master, "answers", Suite::International, None).prf(&["patients"]);
+        let key = accounts.answer_key();
         let mut recipient = Recipient { accounts, name, folders, key, _turn: turn };
         args.history.iter().try_for_each(|folder| recipient.read_in(folder))?;
         Ok(recipient)
@@ -58,14 +58,7 @@ impl Recipient {
         &self,
         hospital: Option<&str>,
     ) -> Result<(PathBuf, Vec<PathBuf>), Failure> {
-        let mut all = Vec::new();
-        for folder in &self.folders {
-            match hospital {
-                Some(name) => all.extend([folder.join(name), folder.clone()]),
-                None => all.extend([vec![folder.clone()], subfolders(folder)?].concat()),
-            }
-        }
-        Ok((all.remove(0), all))
+        Ok(self.accounts.answers_at(self.name.as_deref(), hospital)?)
     }
 
     /// The number of answers that it has had.
@@ -107,12 +100,8 @@ impl Recipient {
             author: is_exact.then(|| args.by.clone().unwrap_or_else(login_name)),
             approved_by: None,
         };
-        self.add(vec![Disclosure::new(
-            self.name.clone(),
-            now(),
-            entry.into(),
-            Kind::Answer(answer),
-        )])
+        let entry = Disclosure::new(self.name.clone(), now(), entry.into(), Kind::Answer(answer));
+        Ok(self.accounts.add_all(vec![entry])?)
     }
 
     /// The account's entry for an answer.
@@ -122,24 +111,17 @@ impl Recipient {
         answers.filter(|answer| answer.digest == digest).last()
     }
 
-    fn add(&mut self, entries: Vec<Disclosure>) -> Result<(), Failure> {
-        Ok(self.accounts.update(|accounts| {
-            entries.into_iter().for_each(|entry| accounts.add(entry));
-            Ok(())
-        })?)
-    }
-
     /// Copies the answers of a `--history` folder that the account lacks.
     fn read_in(&mut self, history: &Path) -> Result<(), Failure> {
         let mut entries = Vec::new();
-        for folder in [vec![history.to_owned()], subfolders(history)?].concat() {
+        for folder in with_subfolders(history)? {
             let target = self.folders[0].join(folder.strip_prefix(history).unwrap_or(&folder));
             for (id, title) in Told::copy(&folder, &target, &self.key).map_err(failed)? {
                 let kind = Kind::Answer(Answer { title, ..Answer::default() });
                 entries.push(Disclosure::new(self.name.clone(), String::new(), id, kind));
             }
         }
-        if entries.is_empty() { Ok(()) } else { self.add(entries) }
+        Ok(self.accounts.add_all(entries)?)
     }
 }
 
@@ -171,19 +153,6 @@ pub(super) fn owners_key(named: Option<&Path>) -> Result<(PathBuf, MasterKey), F
 fn folder_name(folder: &Path) -> Option<String> {
     let whole = folder.canonicalize().or_else(|_| std::path::absolute(folder)).ok()?;
     Some(whole.file_name()?.to_string_lossy().into_owned())
-}
-
-/// `job joint` keeps one for each hospital.
-fn subfolders(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
-    let fail = |error: std::io::Error| Failure::invalid(error.located(folder.display()));
-    let mut all = Vec::new();
-    for entry in
-        folder.exists().then(|| folder.read_dir()).transpose().map_err(fail)?.into_iter().flatten()
-    {
-        let entry = entry.map_err(fail)?;
-        all.extend(entry.file_type().map_err(fail)?.is_dir().then(|| entry.path()));
-    }
-    Ok(all)
 }
 
 fn login_name() -> String {

@@ -35,6 +35,7 @@ pub(super) fn run(args: &ApproveArgs, console: &Console) -> Result<(), Failure> 
     let (key_file, key) = owners_key(args.key.as_deref())?;
     let mut accounts = recipients::open(&key_file, &key)?;
     let digest = hex::encode(Sha256::digest(read(&args.answer.join("answer.json"))?));
+    recipients::enter_outputs(&mut accounts, console)?;
     let all = accounts.all();
     let found = all.iter().find_map(|account| Some((account, waiting(account, &digest)?)));
     let (account, answer) = found.ok_or_else(|| {

@@ -10,6 +10,7 @@ use medveil_run::recipients::{Account, Accounts, Statement, Subject};
 use medveil_words::Words;
 use serde_json::json;
 
+pub use super::enclave::account::enter_outputs;
 use super::{now, read_key, write_new};
 use crate::console::{Console, printable};
 use crate::failure::Failure;
@@ -57,6 +58,7 @@ pub fn run(args: &RecipientsArgs, console: &Console) -> Result<(), Failure> {
         let statement = Statement { by, time: now(), subject };
         accounts.update(|accounts| accounts.state(statement).map_err(DatasetError::Study))?;
     }
+    enter_outputs(&mut accounts, console)?;
     if let Some(out) = &args.out {
         write_new(out, accounts.to_html(console.language()).as_bytes(), args.overwrite, false)?;
     }
@@ -97,13 +99,8 @@ pub fn open(key_file: &Path, key: &MasterKey) -> Result<Accounts, Failure> {
 pub fn print(account: &Account, console: &Console) -> Result<(), Failure> {
     console.print(line(&account.title(), console))?;
     console.print(format_args!("  {}", line(&account.summary(), console)))?;
-    for entry in &account.disclosures {
-        let [content, protection] =
-            [entry.content(), entry.protection()].map(|own| line(&own, console));
-        let separator = console.text("; ", "；");
-        console.print(format_args!("  {:<22}{content}{separator}{protection}", entry.time))?;
-    }
-    Ok(())
+    let mut lines = account.disclosures.iter().map(|entry| line(&entry.in_words(), console));
+    lines.try_for_each(|line| console.print(format_args!("  {line}")))
 }
 
 impl RecipientsArgs {

@@ -259,3 +259,24 @@ fn run(home: &Home, line: &str) -> Said {
 fn ok(home: &Home, line: &str) -> Said {
     home.ok(&Vec::from_iter(line.split(' ')))
 }
+
+#[test]
+#[ignore = "needs a sandbox"]
+fn a_lost_account_stops_approvals_and_no_withdrawal() {
+    let home = study();
+    ok(&home, &format!("{LOAD} --key k.key --recipient-name River"));
+    assert_eq!(run(&home, &format!("{LOAD} --key k.key --recipient-name Harbour")).code, Some(1));
+    std::fs::rename(home.path("k.key.studies"), home.path("lost")).unwrap();
+    home.write("withdrawn.txt", "P7003");
+    let said = run(&home, "enclave withdraw study withdrawn.txt");
+    assert!(said.code == Some(1) && said.stderr.contains("patients removed: 1"), "{}", said.all());
+
+    home.write("a.py", "open('output/n.txt', 'w').write('ran')");
+    ok(&home, SUBMIT);
+    ok(&home, "enclave run study");
+    let approve = "enclave review study 1 --code Bo --approve n.txt";
+    assert!(run(&home, approve).stderr.contains("account lacks these data"));
+    home.copy("lost", "k.key.studies");
+    ok(&home, "enclave withdraw study --show");
+    ok(&home, approve);
+}

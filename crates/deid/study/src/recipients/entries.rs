@@ -1,5 +1,7 @@
 //! The entries of the accounts. None of them holds a value of a patient.
 
+use std::path::PathBuf;
+
 use medveil_deid_core::plan::Knowledge;
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +16,7 @@ pub struct Account {
     pub disclosures: Vec<Disclosure>,
 }
 
-/// A release or an answer that has left.
+/// A release, an answer or an output that has left, or the data behind such outputs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Disclosure {
     pub recipient: Option<String>,
@@ -36,6 +38,8 @@ pub struct Disclosure {
 pub enum Kind {
     Release(Release),
     Answer(Answer),
+    Hosted(Hosted),
+    Outputs(Outputs),
 }
 
 /// A delivery of a study.
@@ -64,6 +68,27 @@ pub struct Answer {
     /// Who has asked for an exact answer, which a second person must approve.
     pub author: Option<String>,
     pub approved_by: Option<String>,
+}
+
+/// A delivery to a hosted study, on which the recipient's scripts run.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Hosted {
+    pub study: String,
+    /// The study's folder, which lists the outputs that have left.
+    pub folder: PathBuf,
+    pub number: u32,
+    pub patients: u64,
+}
+
+/// The approved outputs of a script.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Outputs {
+    pub study: String,
+    pub run: u32,
+    pub title: String,
+    /// The number of the delivery that the script has read.
+    pub delivery: Option<u32>,
+    pub approved_by: Vec<String>,
 }
 
 /// What a person has stated about the recipients.
@@ -123,6 +148,15 @@ impl Disclosure {
 
     pub fn answer(&self) -> Option<&Answer> {
         if let Kind::Answer(answer) = &self.kind { Some(answer) } else { None }
+    }
+
+    pub fn hosted(&self) -> Option<&Hosted> {
+        if let Kind::Hosted(hosted) = &self.kind { Some(hosted) } else { None }
+    }
+
+    /// Whether the record of the answers has its patients.
+    pub(super) fn has_answer_file(&self) -> bool {
+        matches!(self.kind, Kind::Answer(_) | Kind::Hosted(_))
     }
 
     pub(super) fn is_of(&self, study: &str) -> bool {

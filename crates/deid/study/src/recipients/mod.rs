@@ -1,4 +1,4 @@
-//! The account of each recipient: every release and answer that has left under a key.
+//! The account of each recipient: every release, answer and output that has left under a key.
 //!
 //! A recipient can join all that it gets, so each disclosure is judged with the earlier ones. The
 //! accounts list them. Whom they were about stands in the records of the studies and of the
@@ -27,12 +27,14 @@ mod witness;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_errors::{Message, message};
 use medveil_intake::error::DatasetError;
 use medveil_recoding::register::Roll;
 
-pub use self::entries::{Account, Answer, Disclosure, Kind, Release, Statement, Subject};
+pub use self::entries::{
+    Account, Answer, Disclosure, Hosted, Kind, Outputs, Release, Statement, Subject,
+};
 use self::file::Contents;
 pub use self::names::is_same;
 use crate::study_record::folder::RecordFolder;
@@ -214,6 +216,28 @@ impl Accounts {
         folders.into_iter().map(|folder| answers.join(folder)).collect()
     }
 
+    /// The folder for a hospital's part of a recipient's new answers, and the others that concern
+    /// its patients. Without a hospital, these are the folders of all.
+    pub fn answers_at(
+        &self,
+        recipient: Option<&str>,
+        hospital: Option<&str>,
+    ) -> Result<(PathBuf, Vec<PathBuf>), DatasetError> {
+        let mut all = Vec::new();
+        for folder in self.answer_folders(recipient) {
+            match hospital {
+                Some(name) => all.extend([folder.join(name), folder]),
+                None => all.append(&mut with_subfolders(&folder)?),
+            }
+        }
+        Ok((all.remove(0), all))
+    }
+
+    /// The key of the patients' fingerprints in the record of the answers, and of their noise.
+    pub fn answer_key(&self) -> Prf {
+        Study::new(&self.key, "answers", Suite::International, None).prf(&["patients"])
+    }
+
     /// The patients whose records a recipient has, one roll for each study.
     pub fn released_patients(&self, recipient: Option<&str>) -> Result<Vec<Roll>, Message> {
         let studies = held::studies(self, &self.key, self.latest_releases(recipient, ""))?;
@@ -236,6 +260,18 @@ impl Accounts {
         if !is_listed {
             self.contents.disclosures.push(entry);
         }
+    }
+
+    /// [Adds](Self::add) answers or outputs to the stored accounts.
+    pub fn add_all(&mut self, mut entries: Vec<Disclosure>) -> Result<(), DatasetError> {
+        entries.retain(|new| self.of(new.recipient.as_deref()).all(|own| own.id != new.id));
+        if entries.is_empty() {
+            return Ok(());
+        }
+        self.update(|accounts| {
+            entries.into_iter().for_each(|entry| accounts.add(entry));
+            Ok(())
+        })
     }
 
     /// Records what a person states, and draws its consequences.
@@ -337,8 +373,7 @@ impl Accounts {
 
     /// The ids of a recipient's answers whose files are gone.
     fn missing_answers(&self, recipient: Option<&str>) -> BTreeSet<String> {
-        let answers =
-            self.of(recipient).filter(|entry| entry.release().is_none() && !entry.is_lost);
+        let answers = self.of(recipient).filter(|entry| entry.has_answer_file() && !entry.is_lost);
         let mut missing = BTreeSet::from_iter(answers.map(|entry| entry.id.clone()));
         let mut folders = self.answer_folders(recipient);
         while let Some(folder) = folders.pop() {
@@ -367,4 +402,16 @@ impl Accounts {
             entry.is_lost |= lost.contains(&entry.id);
         }
     }
+}
+
+/// A folder of answers, and then the one of each hospital of a joint query.
+pub fn with_subfolders(folder: &Path) -> Result<Vec<PathBuf>, DatasetError> {
+    let fail = |error| DatasetError::File { file: folder.display().to_string(), error };
+    let entries = folder.exists().then(|| folder.read_dir()).transpose().map_err(fail)?;
+    let mut all = vec![folder.to_owned()];
+    for entry in entries.into_iter().flatten() {
+        let entry = entry.map_err(fail)?;
+        all.extend(entry.file_type().map_err(fail)?.is_dir().then(|| entry.path()));
+    }
+    Ok(all)
 }

@@ -4,7 +4,9 @@ use maud::{Html, html};
 use medveil_report::html::{name, responsive_document, say};
 use medveil_words::{Language, Words, words};
 
-use super::{Account, Accounts, Answer, Disclosure, Kind, Release, Statement, Subject};
+use super::{
+    Account, Accounts, Answer, Disclosure, Hosted, Kind, Outputs, Release, Statement, Subject,
+};
 
 impl Accounts {
     /// A page that loads nothing from elsewhere. It has no value of a patient.
@@ -104,7 +106,24 @@ impl Disclosure {
                 words!("{study}, delivery {number}", "{study} 第 {number} 次交付")
             }
             Kind::Answer(Answer { title, .. }) => words!("answer: {title}", "答复：{title}"),
+            Kind::Hosted(Hosted { study, number, patients, .. }) => words!(
+                "hosted study {study}, delivery {number}: {patients} patients",
+                "托管研究 {study} 第 {number} 批数据：{patients} 名患者"
+            ),
+            Kind::Outputs(Outputs { study, run, title, .. }) => words!(
+                "outputs of {study}, run {run}: {title}",
+                "{study} 第 {run} 次运行的结果：{title}"
+            ),
         }
+    }
+
+    /// Its time, content and protection in one line.
+    pub fn in_words(&self) -> Words {
+        let (time, content, protection) = (&self.time, self.content(), self.protection());
+        words(
+            format!("{time:<22}{}; {}", content.en, protection.en),
+            format!("{time:<22}{}；{}", content.zh, protection.zh),
+        )
     }
 
     /// Its risk or its rules, and what has become of it.
@@ -130,6 +149,11 @@ impl Disclosure {
                 words("read in from a history", "自原有的答复记录导入")
             }
             Kind::Answer(Answer { rules, .. }) => words!("noise ({rules})", "已加噪（{rules}）"),
+            Kind::Hosted(_) => words("only its scripts read them", "仅供其脚本读取"),
+            Kind::Outputs(Outputs { approved_by, .. }) => words(
+                format!("exact, approved by {}", approved_by.join(" and ")),
+                format!("精确，{}已批准", approved_by.join("、")),
+            ),
         }
     }
 }

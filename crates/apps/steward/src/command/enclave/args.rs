@@ -136,6 +136,12 @@ pub struct LoadArgs {
     /// The privacy budget of the dummy tables; a larger one shows rarer categories
     #[arg(long, default_value = "10")]
     pub epsilon: NonZeroU16,
+    /// Who gets the outputs, if it also gets releases or answers. The study remembers it
+    #[arg(long, value_name = "NAME", requires = "key")]
+    pub recipient_name: Option<String>,
+    /// The key file beside which that recipient's account is kept
+    #[arg(long, value_name = "FILE", requires = "recipient_name")]
+    pub key: Option<PathBuf>,
     #[command(flatten)]
     pub run: RunArgs,
 }

@@ -24,6 +24,8 @@ pub(crate) const TEXTS: &[Texts] = &[
             ("schema", "源数据字典，须经 `medveil review --plan STUDY/plan.toml` 确认"),
             ("needs", "研究的变量清单 [默认：全部变量]"),
             ("epsilon", "模拟表的隐私预算；取值越大，能显示的少见类别越多"),
+            ("recipient_name", "结果的接收方；如其另有发布或答复，请指定。研究会记住该名称"),
+            ("key", "密钥文件，该接收方的台账保存在其旁边"),
         ],
     ),
     (

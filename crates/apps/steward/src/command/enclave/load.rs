@@ -11,7 +11,7 @@ use medveil_words::words;
 
 use super::args::LoadArgs;
 use super::plain_tables::PlainTables;
-use super::{kept_names, note};
+use super::{account, kept_names, note};
 use crate::command::plan_file::{load_needs, load_schema};
 use crate::command::{extract_summary, job, left_out};
 use crate::console::Console;
@@ -27,6 +27,7 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     let [release, crosswalk, plain] =
         ["release", "ids.csv", "tables"].map(|name| scratch.join(name));
     let (register, _lock) = study.register()?;
+    account::name_recipient(&study, args)?;
     let dictionary = medveil_run::name_all_tables(&load_schema(Some(&args.schema))?);
     let (released, register) =
         deidentify(args, (dictionary.clone(), register), [&release, &crosswalk], console)?;
@@ -40,6 +41,7 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     let releases = [].into();
     let extract = Extract { tables, source: &plain, patients, register, inexact, releases };
     let delivery = study.load(extract, args.epsilon)?;
+    account::enter_delivery(&study, &args.study.path)?;
 
     extract_summary::records(&released, true, console);
     left_out::print_unreleased(&released, console);

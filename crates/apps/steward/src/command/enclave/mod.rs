@@ -1,5 +1,6 @@
 //! `medveil enclave`: a study whose data stay at the hospital.
 
+pub(super) mod account;
 mod args;
 pub(crate) mod help;
 mod kept_names;
@@ -45,7 +46,7 @@ pub fn run(command: EnclaveCommand, console: &Console) -> Result<(), Failure> {
         }
         EnclaveCommand::Verify { folder, host } => verify(&folder, &host, console),
         EnclaveCommand::Withdraw { study, list, show } => {
-            withdraw(&study.open()?, list.as_deref(), show, console)
+            withdraw(&study, list.as_deref(), show, console)
         }
         EnclaveCommand::Destroy { study, out } => {
             write(&out, console, || Ok(study.open()?.destroy(console.language())?))
@@ -125,11 +126,12 @@ fn verify(folder: &Path, host: &str, console: &Console) -> Result<(), Failure> {
 }
 
 fn withdraw(
-    study: &Study,
+    folder: &StudyFolder,
     list: Option<&Path>,
     shows: bool,
     console: &Console,
 ) -> Result<(), Failure> {
+    let study = folder.open()?;
     let lines = list.map(medveil_run::read_withdrawals).transpose()?;
     let done = study.withdraw(&lines.unwrap_or_default())?;
     for finding in Finding::summarise(&done.findings) {
@@ -139,6 +141,7 @@ fn withdraw(
     if shows {
         super::deliveries::print_withdrawals(&done.findings, console)?;
     }
+    account::enter_delivery(&study, &folder.path)?;
     done.hold.map_or(Ok(()), |reason| Err(Failure::refusal(reason)))
 }
 

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use medveil_enclave::check::{Block, has_small_count};
-use medveil_enclave::{Decision, Held, Run, Script, Status, Study, Submission, report};
+use medveil_enclave::{Decision, Held, Holdings, Run, Script, Status, Study, Submission, report};
 use medveil_errors::message;
 use serde_json::json;
 
@@ -89,8 +89,14 @@ pub fn print_held(script: &Script, held: &Held, console: &Console) -> Result<(),
     }
     console.print(report::outcome(held.outcome).in_language(console.language()))?;
     console.print(console.text("! marks numbers from 1 to 9", "! 表示该行含 1 至 9 的数字"))?;
-    for change in &held.changes {
-        console.print(change.warning().in_language(console.language()))?;
+    if !held.other_disclosures().is_empty() {
+        console.print(Holdings::TITLE.in_language(console.language()))?;
+    }
+    for line in held.other_disclosures() {
+        console.print(format_args!("  {}", printable(line.in_language(console.language()))))?;
+    }
+    for warning in held.warnings() {
+        console.print(warning.in_language(console.language()))?;
     }
     if !held.changes.is_empty() {
         console.print(console.text("~ marks lines that have changed", "~ 表示该行已发生变化"))?;

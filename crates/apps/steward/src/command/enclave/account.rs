@@ -1,0 +1,106 @@
+//! Enters a hosted study in the account of its recipient.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use medveil_enclave::{Holdings, Recipient, ReleasedRun, Study};
+use medveil_errors::{Coded, message};
+use medveil_jobs::Told;
+use medveil_run::recipients::{Accounts, Disclosure, Hosted, Kind, Outputs, is_same};
+
+use super::args::LoadArgs;
+use crate::command::{now, read_key, recipients};
+use crate::console::Console;
+use crate::failure::Failure;
+
+/// Stores the recipient that a load names. A study keeps it for good, but its key may move.
+pub(super) fn name_recipient(study: &Study, args: &LoadArgs) -> Result<(), Failure> {
+    let Some((name, key_file)) = args.recipient_name.clone().zip(args.key.as_deref()) else {
+        return Ok(());
+    };
+    if let Some(before) = study.recipient()?.filter(|before| !is_same(&before.name, &name)) {
+        let before = before.name.escape_debug().to_string();
+        return Err(Failure::refusal(message!(
+            "study.recipient",
+            "the study's outputs go to `{before}`; give another recipient a study of its own",
+            "本研究的结果交付给 `{before}`；请为其他接收方另建研究"
+        )));
+    }
+    let accounts = recipients::open(key_file, &read_key(key_file)?)?;
+    accounts.check_name(&name).map_err(Failure::refusal)?;
+    accounts.check_answers(Some(&name)).map_err(Failure::refusal)?;
+    Ok(study.set_recipient(Recipient { name, key_file: absolute(key_file)? })?)
+}
+
+/// Enters the patients of the latest delivery, and tells the reviewers what else the recipient has.
+pub(super) fn enter_delivery(study: &Study, folder: &Path) -> Result<(), Failure> {
+    let Some(Recipient { name, key_file }) = study.recipient()? else { return Ok(()) };
+    if study.delivery()?.is_none() {
+        return Ok(());
+    }
+    let key = read_key(&key_file)?;
+    let folders = recipients::open(&key_file, &key)?.answer_folders(Some(&name));
+
+    // A query may have added to the account while this command has waited for its turn.
+    let _turn = Told::lock(&folders[0]).map_err(Failure::invalid)?;
+    let mut accounts = recipients::open(&key_file, &key)?;
+    accounts.check_answers(Some(&name)).map_err(Failure::refusal)?;
+    let (id, (number, patients)) = (identity(study)?, study.patients()?);
+    let (told, others) = accounts.answers_at(Some(&name), None)?;
+    let (entry, is_near) = Told::add_hosted(
+        (&told, &others),
+        &accounts.answer_key(),
+        (&id, number),
+        patients.iter().map(String::as_str),
+    )
+    .map_err(Failure::invalid)?;
+
+    let (folder, patients) = (absolute(folder)?, patients.len() as u64);
+    let hosted = Hosted { study: study.overview()?.name, folder, number, patients };
+    let mut entries = outputs(study, &name)?;
+    entries.push(Disclosure::new(Some(name.clone()), now(), entry, Kind::Hosted(hosted)));
+    accounts.add_all(entries)?;
+
+    let elsewhere = accounts.of(Some(&name)).filter(|entry| !entry.id.starts_with(&id));
+    let lines = elsewhere.map(Disclosure::in_words).collect();
+    Ok(study.set_holdings(Holdings { delivery: number, lines, is_near })?)
+}
+
+/// Enters the outputs that have left the hosted studies since they were last looked at.
+pub fn enter_outputs(accounts: &mut Accounts, console: &Console) -> Result<(), Failure> {
+    let mut folders = BTreeMap::new();
+    for entry in accounts.all().iter().flat_map(|account| &account.disclosures) {
+        folders.extend(entry.hosted().map(|own| own.folder.clone()).zip(entry.recipient.clone()));
+    }
+    let mut entries = Vec::new();
+    for (folder, name) in folders {
+        match Study::open(&folder).map_err(Failure::from).and_then(|own| outputs(&own, &name)) {
+            Ok(found) => entries.extend(found),
+            // Its patients are in the account already, so nothing is judged without them.
+            Err(error) => {
+                let label = console.text("later outputs are not listed: ", "此后的结果未能列出：");
+                console.warn(format_args!("{label}{error}"));
+            }
+        }
+    }
+    Ok(accounts.add_all(entries)?)
+}
+
+fn outputs(study: &Study, recipient: &str) -> Result<Vec<Disclosure>, Failure> {
+    let (id, name) = (identity(study)?, study.overview()?.name);
+    let entry = |ReleasedRun { run, delivery, day, reviewers: approved_by }| {
+        let (study, title, run) = (name.clone(), run.title, run.number);
+        let kind = Kind::Outputs(Outputs { study, run, title, delivery, approved_by });
+        Disclosure::new(Some(recipient.to_owned()), day, format!("{id}_run{run}"), kind)
+    };
+    Ok(study.released_runs()?.into_iter().map(entry).collect())
+}
+
+/// Begins the id of each entry of a study. Its name and its folder may change.
+fn identity(study: &Study) -> Result<String, Failure> {
+    Ok(format!("hosted{:.16}", study.overview()?.host_key))
+}
+
+fn absolute(path: &Path) -> Result<PathBuf, Failure> {
+    std::path::absolute(path).map_err(|error| Failure::invalid(error.located(path.display())))
+}
