@@ -22,7 +22,7 @@
 //! | `counts`, `quantiles`, `tabulation`, `table` | a table of counts, means and quantiles |
 //! | `observations`, `census`, `design` | the records of a model, their counts, and its terms |
 //! | `implied`, `reserved` | the cells that an answer implies; those that must stay unknown |
-//! | `study` | several analyses in one query |
+//! | `study`, `trial` | several analyses in one query; whether it fits, before anybody votes |
 //! | `notes`, `precision`, `answer_json` | warnings; the noise of each figure; their layout |
 //! | `model_options`, `variables`, `fit` | a model's options and variables; its estimation |
 //! | `model_answer`, `regression`, `survival`, `kaplan_meier` | the published model and curves |
@@ -89,6 +89,7 @@ mod table_one;
 mod tabulation;
 mod told;
 mod totals;
+mod trial;
 mod variables;
 mod version;
 mod words;

@@ -373,8 +373,23 @@ impl Question {
                 group.check().map_err(named)?;
             }
         }
+        self.check_outcome()?;
         Learning::check(self)?;
         self.privacy.as_ref().map_or(Ok(()), |privacy| privacy.check(self))
+    }
+
+    /// An amount would predict itself perfectly, whatever the data are.
+    fn check_outcome(&self) -> Result<(), JobError> {
+        let Some(outcome) = self.outcome.as_ref().filter(|own| own.is.is_empty()) else {
+            return Ok(());
+        };
+        let is_outcome =
+            |group: &Group| group.column == outcome.column && group.is_amount() != Some(false);
+        let Some(at) = self.predictors.iter().position(is_outcome) else { return Ok(()) };
+        Err(JobError::question(
+            format!("predictors {}", at + 1),
+            phrase!("its column is the outcome; leave it out", "该列已用作结局，请从自变量中去掉"),
+        ))
     }
 }
 
@@ -547,6 +562,9 @@ mod tests {
             let error = refused(parts);
             assert!(error.contains(expected), "{parts}: {error}");
         }
+        let model = "kind = 'regression'\ntitle = 't'\nfrom = 'v'\noutcome = { column = 'a' }\n\
+            predictors = [{ column = 'b' }, { column = 'a' }]";
+        assert!(Question::parse(model).unwrap_err().to_string().contains("2: its column is the"));
         let five =
             "by = [{column=\"a\"},{column=\"b\"},{column=\"c\"},{column=\"d\"},{column=\"e\"}]";
         assert!(refused(five).contains("by: has 5 parts, at most 4 are allowed"));

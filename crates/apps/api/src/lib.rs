@@ -110,6 +110,7 @@ mod problem;
 mod proof;
 mod query;
 mod recent;
+mod recipients;
 mod rehearsal;
 mod reply;
 mod router;

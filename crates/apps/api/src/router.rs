@@ -56,8 +56,8 @@ use crate::{
     problem::Problem,
     query::EVIDENCE,
     recent::Question,
-    sandboxes, sources, staff, state, statements, status, studies, submit, surveillance,
-    transactions,
+    recipients, sandboxes, sources, staff, state, statements, status, studies, submit,
+    surveillance, transactions,
 };
 
 macro_rules! handlers {

@@ -34,7 +34,12 @@ const MENU: &[Entry] = &[
     entry(&["/front-desk", "/patients"], Text::new("Front desk", "服务台"), &["steward"], &[]),
     entry(&["/care"], Text::new("Referrals", "转诊调阅"), &["steward"], &["steward"]),
     entry(&["/requests"], Text::new("Applications", "申请"), &["researcher"], STAFF),
-    entry(&["/releases", "/accesses"], Text::new("Releases", "发布包"), DATA_USERS, STAFF),
+    entry(
+        &["/releases", "/accesses", "/recipients"],
+        Text::new("Releases", "发布包"),
+        DATA_USERS,
+        STAFF,
+    ),
     entry(&["/jobs"], Text::new("Queries", "统计查询"), &["researcher"], STAFF),
     entry(&["/alerts"], Text::new("Alerts", "预警"), &["regulator"], &["operator", "reader"]),
     entry(

@@ -182,6 +182,10 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "queries to this node's hospital that selected too few patients, by recipient"
         "向本院提出且选中患者过少的问题，按接收方列出",
         Op::list::<SmallSelections>(&[]);
+    recipients(): Supervisor GET "/api/v1/recipients" => recipients::list,
+        "what each recipient has of this node's datasets, with the combined risk"
+        "各接收方已获得的本院数据及合并风险",
+        Op::list::<RecipientAccount>(&["organisation"]);
     accesses(): Member GET "/api/v1/accesses" => objects::accesses,
         "requests for access to a record" "访问申请列表", Op::list::<Record<Access>>(LIST);
     access(id): Member GET "/api/v1/accesses/{id}" => by_id::<Access>,

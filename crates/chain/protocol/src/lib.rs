@@ -28,6 +28,7 @@
 //! | `contract`, [`front_desk`] | titles and plans of contracts; paper forms and invitations |
 //! | [`card`], `case`, `backup` | members' public keys; incident statements; the backup history |
 //! | `care` | referral codes, and a doctor's view of one patient |
+//! | `recipient_account` | all that a recipient has of a dataset |
 //! | `job_review`, `duty` | answers that await output checking; what waits for a person |
 //! | `session`, `staff`, [`status`] | signing in; the staff directory; the node's own state |
 //! | `voting` | which validators vote |
@@ -75,6 +76,7 @@ mod profile;
 mod proof;
 pub mod reader;
 mod recipient;
+mod recipient_account;
 mod record;
 mod refusal;
 pub mod register;
@@ -112,12 +114,14 @@ pub use overview::{
 };
 pub use patient::{Earning, Earnings, EnrolmentSignIn, Inclusion, PatientConsents, StudySummary};
 pub use preview::{
-    CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, ReleasePreview, ReleaseStatement,
+    CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, QueryTrial, ReleasePreview,
+    ReleaseStatement,
 };
 pub use problem::Problem;
 pub use profile::{CommonRange, CommonValue, DatasetProfile, VariableProfile};
 pub use proof::{EVIDENCE_MAGIC, MAX_EVIDENCE_BYTES, Proof, WithProof};
 pub use recipient::{AnswerKey, AnswerKeyRequest, CohortCount, DownloadKeys, EncodedDocument};
+pub use recipient_account::{Disclosed, Disclosure, RecipientAccount};
 pub use record::{
     AccountRecord, BookBalance, Created, InForce, OutflowRecord, ProposalRecord, Record,
     SandboxRecord, StateValue, TariffRecord, WithBook, WithNonce, WithRecords, WithStatus,

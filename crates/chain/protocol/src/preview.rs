@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use medveil_ledger::state::job::JobFault;
 use medveil_ledger::terms::Terms;
 use medveil_ledger::{ContractId, DatasetId, OrganisationId, Text};
 use serde::{Deserialize, Serialize};
 
-use crate::Notice;
 use crate::message::messages;
+use crate::{Notice, RecipientAccount};
 
 messages! {
     /// Terms that need not be on the ledger yet.
@@ -25,6 +26,23 @@ messages! {
         pub pending: bool,
         /// The owners whose nodes gave no preview.
         pub unavailable: Vec<OrganisationId>,
+        /// For a query, its trial on each dataset.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub queries: Vec<QueryTrial>,
+        /// What the applicant already has from the owners.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub accounts: Vec<RecipientAccount>,
+    }
+
+    /// Whether a query fits one dataset. No figure of it is computed.
+    pub struct QueryTrial {
+        pub dataset: DatasetId,
+        pub verdict: PreviewVerdict,
+        /// Why the hospital would leave the job.
+        pub fault: Option<JobFault>,
+        /// The minimum that the selected patients, or those with the event, probably do not reach.
+        /// It is judged with noise.
+        pub below: Option<u64>,
     }
 
     /// What a release of one dataset would be. A committee gets a noisy size.
@@ -122,5 +140,30 @@ impl ReleasePreview {
             en: "Choose another plan, or offer federated queries, which release no records",
             zh: "请改用其他方案，或改为提供不发布明细记录的联合统计",
         })
+    }
+}
+
+impl QueryTrial {
+    /// The verdict in one sentence.
+    pub fn summary(&self) -> Text<String> {
+        match (self.verdict, self.fault, self.below) {
+            (_, Some(fault), _) => Text::new(
+                format!("the query would fail here ({})", fault.name()),
+                format!("查询在此将失败（{}）", fault.chinese()),
+            ),
+            (_, _, Some(least)) => Text::new(
+                format!("probably fewer than {least} patients here are selected or have the event"),
+                format!("此处入选或发生事件的患者可能不足 {least} 名"),
+            ),
+            (PreviewVerdict::Passes, ..) => {
+                Text::new("the query fits the data", "查询与数据相符").into()
+            }
+            _ => Text::new("the query cannot be tried now", "暂时无法试运行查询").into(),
+        }
+    }
+
+    /// What the applicant should change.
+    pub fn advice(&self) -> Option<Text> {
+        self.fault.or(self.below.map(|_| JobFault::Disclosure))?.advice()
     }
 }

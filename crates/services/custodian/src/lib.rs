@@ -86,6 +86,7 @@
 //! | [`audit`] | the auditor's check of those rows |
 //! | [`selection`] | a request's criteria, period, tables and columns; feasibility counts |
 //! | [`preview`] | what a request would get, for the steward and the committee |
+//! | [`recipient_accounts`] | what each recipient has, with the combined risk |
 //! | [`bundle`] | a release as one file, for custody |
 //! | `interrupt` | points at which tests stop a custodian |
 
@@ -153,6 +154,7 @@ mod proven_consents;
 mod proven_file;
 mod prune;
 mod reason;
+pub mod recipient_accounts;
 mod record_order;
 mod record_patients;
 mod records;

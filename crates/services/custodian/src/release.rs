@@ -437,6 +437,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             let label = self.dataset(progress.dataset)?.0.label;
             self.store.set_removals(label, (id, version), study, &removals)?;
             self.write_private(progress.dataset, (id, version), &made.private)?;
+            self.store.set_covers_other_projects((id, version), made.covers_other_projects)?;
         }
         if let Some((k, register)) = k.zip(made.register.as_ref()) {
             self.store.set_frozen_labels((id, version), k, register)?;

@@ -99,12 +99,15 @@ pub(crate) struct RunResult {
     pub(crate) private: Private,
     /// For the next delivery, if labels are frozen.
     pub(crate) register: Option<Sealed>,
+    /// Whether the risk covers all other projects of the recipient.
+    pub(crate) covers_other_projects: bool,
 }
 
 /// What the pipeline leaves with its study.
 pub(crate) struct Findings {
     measurement: Measurement,
     register: Option<Sealed>,
+    covers_other_studies: bool,
 }
 
 /// The labels that the recipient already has.
@@ -114,6 +117,8 @@ pub(crate) struct Held {
     pub(crate) register: Option<Sealed>,
     /// Its other projects, the one with the latest delivery first.
     pub(crate) others: Vec<OtherStudy>,
+    /// Whether each of those projects has frozen labels, and so is among `others`.
+    pub(crate) is_complete: bool,
     pub(crate) is_first: bool,
 }
 
@@ -170,9 +175,10 @@ pub(crate) fn run(
         tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder).map_err(failed)?;
     let Input { settled, given, facts } =
         write_input(dataset, patients, purpose, work.path(), settings)?;
+    let knows_all_projects = held.is_complete;
     let facts = Facts { identifiers: identifiers.clone(), held, ..facts };
     let unmet = facts.unmet.clone();
-    let (released, Findings { measurement, register }) =
+    let (released, Findings { measurement, register, covers_other_studies }) =
         deidentify(work.path(), &settled, facts, purpose, out, settings)
             .map_err(|reason| explain(reason, &unmet, purpose.scope))?;
     let group_shifts = identifiers.map(|all| StatedShifts::take(&all.group_shifts));
@@ -201,6 +207,7 @@ pub(crate) fn run(
         return Err(Reason::PlanRefused { fault }.into());
     }
     result.register = register;
+    result.covers_other_projects = knows_all_projects && covers_other_studies;
     result.patients = released_patients(dataset, patients.of, &result.private);
     Ok(result)
 }
@@ -444,8 +451,15 @@ pub(crate) fn deidentify(
             }
             other => failed(other),
         })?;
-        let register = outcome.delivered.map(|delivered| delivered.register);
-        Ok((outcome.released, Findings { measurement: outcome.measurement, register }))
+        let findings = Findings {
+            measurement: outcome.measurement,
+            covers_other_studies: outcome
+                .delivered
+                .as_ref()
+                .is_some_and(|own| own.covers_other_studies),
+            register: outcome.delivered.map(|delivered| delivered.register),
+        };
+        Ok((outcome.released, findings))
     })
 }
 
@@ -463,7 +477,7 @@ pub(crate) fn with_request<T>(
         *purpose;
     let suite = plan.head.suite;
     let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
-    let (Held { register, others, is_first }, unmet) =
+    let (Held { register, others, is_first, .. }, unmet) =
         (std::mem::take(&mut facts.held), facts.unmet.clone());
     let terms =
         DeliveryTerms { other_studies: others.into(), is_first, ..DeliveryTerms::default() };
@@ -597,6 +611,7 @@ fn measure(
         epsilon: ppm_up(report.record_loss.epsilon),
         private,
         register: None,
+        covers_other_projects: false,
     }
 }
 

@@ -224,6 +224,7 @@ impl Store {
         db.execute_batch(membership::TABLE)?;
         db.execute_batch(crate::persons::TABLES)?;
         db.execute_batch(crate::persons::NUMBER_TABLES)?;
+        db.execute_batch(crate::project::others::TABLE)?;
         db.execute_batch(crate::project::precedent::TABLE)?;
         db.execute_batch(crate::project::register::TABLE)?;
         db.execute_batch(crate::project::removals::TABLE)?;

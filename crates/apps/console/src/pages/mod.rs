@@ -44,6 +44,7 @@ mod projects;
 mod proposals;
 mod provenance;
 mod publication;
+mod recipients;
 mod releases;
 mod requests;
 mod reviews;
@@ -99,6 +100,7 @@ pub(crate) fn routes() -> Router<Console> {
         publication::routes(),
         projects::routes(),
         proposals::routes(),
+        recipients::routes(),
         releases::routes(),
         requests::routes(),
         reviews::routes(),

@@ -51,7 +51,11 @@ pub(super) async fn before_voting(
     let previews = visit.get::<Previews>(format!("requests/{}/previews", part(id))).await;
     let host = super::hosting::holder(visit, request).await.ok();
     let handover = Handover::for_request(visit, names, request, host);
-    section(visit, names, &previews.unwrap_or_default(), terms, &handover, false)
+    let previews = previews.unwrap_or_default();
+    html! {
+        (section(visit, names, &previews, terms, &handover, false))
+        (super::recipients::section(visit, &previews.accounts))
+    }
 }
 
 fn section(
@@ -62,8 +66,8 @@ fn section(
     handover: &Handover,
     is_exact: bool,
 ) -> Html {
-    let Previews { datasets, pending, unavailable, .. } = previews;
-    if datasets.is_empty() && !pending && unavailable.is_empty() {
+    let Previews { datasets, pending, unavailable, queries, .. } = previews;
+    if datasets.is_empty() && queries.is_empty() && !pending && unavailable.is_empty() {
         return html! {};
     }
     let is_tried = |preview: &ReleasePreview| preview.verdict != PreviewVerdict::Untried;
@@ -108,10 +112,18 @@ fn section(
                     }
                 }
             }
+            @for trial in queries {
+                @let summary = trial.summary();
+                p .notice[trial.fault.is_some() || trial.below.is_some()] {
+                    (parts::link("dataset", &trial.dataset)) (look.say(": ", "："))
+                    (look.say(&summary.en, &summary.zh))
+                    @if let Some(advice) = trial.advice() { br; (look.text(&advice)) }
+                }
+            }
             @if *pending {
                 p .note { (look.say(
-                    "The plan is still being tried on the data. Reload for the result.",
-                    "正在用数据试运行方案，请稍后刷新查看结果。"
+                    "The trial is still running. Reload for the result.",
+                    "正在试运行，请稍后刷新查看结果。"
                 )) }
             }
             @if !unavailable.is_empty() {

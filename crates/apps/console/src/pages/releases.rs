@@ -135,6 +135,7 @@ async fn releases(visit: Visit) -> Result<Response, Fault> {
             "De-identified data that hospitals have delivered for approved applications.",
             "医院根据获批的申请交付的去标识化数据。"
         )) }
+        (super::recipients::link(look))
         (parts::table(look, title, &columns, rows))
         (parts::next(look, &list, &[]))
     }))

@@ -76,6 +76,7 @@ async fn page(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let awaited = visit.get::<Record<Job>>(&path).await?.value.awaited();
     let may_decide = Actor::find(&visit, "").await?.is_some_and(|actor| actor.is_among(&awaited));
     let (look, question) = (&*visit, dossier::question(&visit, &id).await?);
+    let account = super::recipients::of(&visit, request.value.organisation).await?;
     let title = look.say("Review a query result", "审核查询结果");
     Ok(visit.page(title).body(html! {
         p .kicker {
@@ -88,6 +89,7 @@ async fn page(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
             ul { @for reason in &held.reasons { li { (look.say(&reason.en, &reason.zh)) } } }
         }
         (question)
+        (account)
         h2 { (look.say("The result", "查询结果")) }
         p .note { (look.say(
             "The applicant has not seen this. Do not pass it on.",

@@ -18,7 +18,8 @@ impl Job {
 }
 
 impl JobFault {
-    fn advice(self) -> Option<Text> {
+    /// What to change in the query; `None` if no change helps.
+    pub fn advice(self) -> Option<Text> {
         Some(match self {
             JobFault::BadMessage => Text::new(
                 "If a hospital runs an earlier version of Medveil, upgrade it and submit the query \

@@ -8,10 +8,10 @@
 //! |---|---|
 //! | has nearly all of that study's | they keep their labels |
 //! | selects some, in a first delivery | the same if each group has none or k; else it stops |
-//! | brings some in, in a later delivery | they wait, unless their group is already in this study |
+//! | brings some in, in a later delivery | they wait unless their group hides them; a node stops |
 //! | either plan cannot freeze labels | a first delivery stops, and a later one warns |
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::plan::Plan;
@@ -190,16 +190,20 @@ impl Succession {
             } else if !self.others.is_first {
                 let is_continued = labels.continues(own);
                 let newcomers = returning.filter(|patient| !self.before.roll.contains(*patient));
-                let groups = BTreeSet::from_iter(
-                    self.before.roll.patients().filter_map(|patient| labels.group_of(patient)),
-                );
+                let newcomers = Vec::from_iter(newcomers);
+                // A group hides a newcomer if the study has it already, or now gets k of it.
+                let mut sizes = HashMap::<u64, u64>::new();
+                for group in newcomers.iter().filter_map(|patient| labels.group_of(*patient)) {
+                    *sizes.entry(group).or_default() += 1;
+                }
+                let present = self.before.roll.patients();
+                sizes.extend(present.filter_map(|patient| Some((labels.group_of(patient)?, k))));
                 let is_hidden = |patient: &PatientKey| {
-                    let has_group =
-                        labels.group_of(*patient).is_some_and(|it| groups.contains(&it));
+                    let has_group = labels.group_of(*patient).is_some_and(|own| sizes[&own] >= k);
                     (is_continued || own.contains(*patient)) && (is_same_cohort || has_group)
                 };
                 let before = held_back.len();
-                held_back.extend(newcomers.filter(|patient| !is_hidden(patient)));
+                held_back.extend(newcomers.into_iter().filter(|patient| !is_hidden(patient)));
                 self.others
                     .holding
                     .0
@@ -209,8 +213,11 @@ impl Succession {
                 }
             }
         }
-        // A custodian must release all whom it has selected.
-        held_back.retain(|_| !request.is_partial());
+        // A custodian must release all whom it has selected, so its delivery stops instead.
+        if let Some(name) = self.others.holding.0.first().filter(|_| request.is_partial()) {
+            let cause = phrase!("new patients could be singled out", "新增患者可能因此被识别");
+            self.others.obstacle = Some(conflict(name, &cause));
+        }
         held_back.sort_unstable();
         held_back.dedup();
         self.others.holding.1 = held_back.len();

@@ -19,6 +19,7 @@
 //! | `join` | the terms and keys of an attempt |
 //! | `records` | the copy of consenting patients' records, and what a query may read of it |
 //! | `confirmation`, `pause` | changes of consents and holds while a job runs |
+//! | `trial` | whether a query fits, before the committee votes |
 //! | `rounds` | shares and their sum |
 //! | `review` | doubted answers, which people release or refuse |
 //! | `history` | the noise key, and what each recipient has asked and been told |
@@ -41,6 +42,7 @@ mod review;
 mod rounds;
 mod seal;
 mod sums;
+mod trial;
 
 use medveil_ledger::action::{DestructionAttest, JobClose, JobDrop};
 use medveil_ledger::state::account::Account;

@@ -1,6 +1,7 @@
 //! The records of an attempt: a copy of every table, with the rows of consenting patients only. A
 //! query and its analysis set read this copy and nothing else of the dataset.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::kind::{Class, Kind};
@@ -20,7 +21,7 @@ use crate::error::{JobError, file_fault};
 use crate::files::make_private;
 use crate::interrupt::Interrupt;
 use crate::layout::SchemaFile;
-use crate::ledger::Ledger;
+use crate::ledger::{Ledger, Tip};
 use crate::placed::{text_at, withheld_items};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
@@ -51,25 +52,45 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Copies the rows of the patients whose consents permit the use. Returns the version of the
     /// dataset and the height at which the consents were read.
     pub(super) fn copy_records(&mut self, part: &Part) -> Result<(u64, u64), Stop> {
+        // The review follows the choice of the height, so it has seen every refusal up to there.
+        let tip = self.ledger.tip()?;
+        self.review_for_selection()?;
+        let least = part.grant.obligations.min_cohort.into();
+        let (version, patients) = self.write_records(part, tip, least)?;
+        // The patients' part of the price is divided by this list.
+        if part.grant.terms.price.fen > 0 {
+            let id = self.dataset_of(part);
+            let release = ReleaseId::derive(part.id, id);
+            let given = Given { release, version: part.job.attempt.into(), patients };
+            self.store.set_members(&given, id.0, part.grant.request.organisation)?;
+        }
+        Ok((version, tip.height))
+    }
+
+    /// Writes that copy, if it has at least `least` patients. Returns the version of the dataset,
+    /// and the patients.
+    pub(super) fn write_records(
+        &self,
+        part: &Part,
+        tip: Tip,
+        least: u64,
+    ) -> Result<(u64, BTreeSet<String>), Stop> {
         let id = self.dataset_of(part);
         let (version, dataset) = self.current(id).map_err(|error| part.source_fault(error))?;
         let (settings, _) = self.dataset(id).map_err(|error| part.source_fault(error))?;
         let patients = RecordPatients::read(&dataset, &settings.patient);
         let patients = patients.map_err(|error| part.source_fault(error))?;
-        let tip = self.ledger.tip()?;
-        self.review_for_selection()?;
         let members = self.consenting(id, &patients.distinct(), &part.grant, tip);
         let members = members.map_err(|error| part.source_fault(error))?;
         // A pause lasts as long as a hold concerns these patients, so they are noted first.
         part.note_patients(&members)?;
         self.check_holds(id, &part.grant, tip, &members)
             .map_err(|error| part.source_fault(error))?;
-        if (members.len() as u64) < u64::from(part.grant.obligations.min_cohort) {
+        if (members.len() as u64) < least {
             return Err(Stop::Leave(JobFault::FewPatients));
         }
         let folder = part.file(TABLES);
         make_private(&folder)?;
-        let (settings, _) = self.dataset(id).map_err(|error| part.source_fault(error))?;
         if let Place::Folder(source) = &settings.path
             && source.is_dir()
             && let Some(schema) = read(&source.join(SCHEMA_FILE))?
@@ -101,13 +122,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }
         }
         names.finish(&storage).map_err(file_fault(&folder))?;
-        // The patients' part of the price is divided by this list.
-        if part.grant.terms.price.fen > 0 {
-            let (release, version) = (ReleaseId::derive(part.id, id), part.job.attempt.into());
-            let given = Given { release, version, patients: members };
-            self.store.set_members(&given, id.0, part.grant.request.organisation)?;
-        }
-        Ok((version, tip.height))
+        Ok((version, members))
     }
 
     /// The source columns that a query needs, if the grant and the registered schema allow each.

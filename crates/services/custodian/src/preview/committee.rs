@@ -7,14 +7,17 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use medveil_deid_core::study::Prf;
+use medveil_ledger::state::job::{Job, JobFault};
 use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::{DatasetId, OrganisationId, ReleaseId, RequestId};
 use medveil_protocol::document::Document;
-use medveil_protocol::{PreviewVerdict, ReleasePreview};
+use medveil_protocol::{PreviewVerdict, QueryTrial, ReleasePreview, build};
 use medveil_report::Statement;
+use serde::Serialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::{
     NO_REQUEST, PreviewError, ReadOnly, assumed_grant, judged, outcome, read_only, releases_cohorts,
@@ -67,46 +70,95 @@ pub fn preview_for_committee(
     let mut custodian = read_only(settings, ledger, owner)?;
     let own = ask.datasets.iter().filter(|dataset| custodian.datasets.contains_key(dataset));
     let own: Vec<_> = own.collect();
-    let once = |dataset: &DatasetId| custodian.once(id, *dataset, &grant, selection.as_ref(), tip);
-    Ok(own.into_iter().map(once).collect::<Result<_, _>>()?)
+    let mut previews = Vec::new();
+    for dataset in own {
+        let stored = custodian.stored(id, *dataset, request.organisation);
+        previews.push(match stored.read() {
+            Some(preview) => preview,
+            None if stored.is_rationed(tip) => rationed(*dataset),
+            None => {
+                custodian.review_for_preview()?;
+                let tried = custodian.count_and_try(id, *dataset, &grant, selection.as_ref(), tip);
+                match outcome(tried)? {
+                    Ok(preview) => stored.write(tip, preview)?,
+                    // Nothing was counted, so there is nothing to ration.
+                    Err(reason) if reason.may_pass() => judged(*dataset, Err(&reason)),
+                    Err(reason) => stored.write(tip, judged(*dataset, Err(&reason)))?,
+                }
+            }
+        });
+    }
+    Ok(previews)
+}
+
+/// Tries a query on the `owner`'s dataset. There is no trial unless the query is pending.
+///
+/// # Errors
+/// [`PreviewError`]. A query that would fail is a verdict, not an error.
+pub fn try_for_committee(
+    settings: Settings,
+    ledger: &dyn Reader,
+    owner: OrganisationId,
+    id: RequestId,
+) -> Result<Option<QueryTrial>, PreviewError> {
+    let request = latest::<Request>(ledger, &id)?.map(|found| found.value);
+    let request = request.filter(|request| request.status == RequestStatus::Pending);
+    let job = latest::<Job>(ledger, &id)?.map(|found| found.value);
+    let Some((request, job)) = request.zip(job) else { return Ok(None) };
+    let Some(&dataset) = job.hospitals.get(&owner) else { return Ok(None) };
+
+    let (mut custodian, tip) = (read_only(settings, ledger, owner)?, ledger.tip()?);
+    let stored = custodian.stored(id, dataset, request.organisation);
+    if let Some(trial) = stored.read() {
+        return Ok(Some(trial));
+    }
+    if stored.is_rationed(tip) {
+        let verdict = PreviewVerdict::Untried;
+        return Ok(Some(build!(QueryTrial { dataset, verdict, fault: None, below: None })));
+    }
+    let mut grant = assumed_grant(ledger, request.ask.clone(), request.organisation, tip)?;
+    grant.obligations.epsilon = request.ask.epsilon;
+    custodian.review_for_preview()?;
+    let trial = custodian.try_query((id, job), grant, tip)?;
+    // Any other verdict follows from the dataset's layout, which the hospital may yet correct.
+    let has_counted =
+        trial.verdict == PreviewVerdict::Passes || trial.fault == Some(JobFault::Type);
+    Ok(Some(if has_counted { stored.write(tip, trial)? } else { trial }))
+}
+
+/// The file of a request's preview. Repeated previews would show each change of a consent.
+struct Stored {
+    /// It has all previews of one dataset for one applicant.
+    folder: PathBuf,
+    path: PathBuf,
+}
+
+impl Stored {
+    fn read<T: DeserializeOwned>(&self) -> Option<T> {
+        read(&self.path).map(|(_, preview)| preview)
+    }
+
+    /// Whether the applicant has caused too many previews of late.
+    fn is_rationed(&self, tip: Tip) -> bool {
+        let stored = fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        let times = stored.filter_map(|entry| Some(read::<IgnoredAny>(&entry.path())?.0));
+        let recent = times.filter(|time_ms| tip.time_ms.saturating_sub(*time_ms) < WINDOW_MS);
+        recent.count() as u64 >= MAX_COUNTS
+    }
+
+    fn write<T: Serialize>(&self, tip: Tip, preview: T) -> Result<T, CustodianError> {
+        make_private(&self.folder)?;
+        let (path, text) = (&self.path, serde_json::json!([tip.time_ms, preview]).to_string());
+        crate::durable::write(path, &path.with_extension("partial"), text.as_bytes())
+            .map_err(file_fault(path))?;
+        Ok(preview)
+    }
 }
 
 impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
-    /// The stored preview, or a new one. Repeated previews would show each change of a consent.
-    fn once(
-        &mut self,
-        id: RequestId,
-        dataset: DatasetId,
-        grant: &Grant,
-        selection: Option<&Selection>,
-        tip: Tip,
-    ) -> Result<ReleasePreview, CustodianError> {
-        let applicant = grant.request.organisation;
+    fn stored(&self, id: RequestId, dataset: DatasetId, applicant: OrganisationId) -> Stored {
         let folder = self.settings.folder.join("previews").join(format!("{dataset}-{applicant}"));
-        let path = folder.join(format!("{id}.json"));
-        if let Some((_, preview)) = read(&path) {
-            return Ok(preview);
-        }
-        let stored = fs::read_dir(&folder).into_iter().flatten().flatten();
-        let times = stored.filter_map(|entry| Some(read(&entry.path())?.0));
-        let recent = times.filter(|time_ms| tip.time_ms.saturating_sub(*time_ms) < WINDOW_MS);
-        if recent.count() as u64 >= MAX_COUNTS {
-            let mut rationed = judged(dataset, Err(&Reason::Ledger { name: QUOTA.0.into() }));
-            rationed.verdict = PreviewVerdict::Untried;
-            return Ok(rationed);
-        }
-        self.review_for_preview()?;
-        let preview = match outcome(self.count_and_try(id, dataset, grant, selection, tip))? {
-            Ok(preview) => preview,
-            // Nothing was counted, so there is nothing to ration.
-            Err(reason) if reason.may_pass() => return Ok(judged(dataset, Err(&reason))),
-            Err(reason) => judged(dataset, Err(&reason)),
-        };
-        make_private(&folder)?;
-        let text = serde_json::json!([tip.time_ms, preview]).to_string();
-        crate::durable::write(&path, &path.with_extension("partial"), text.as_bytes())
-            .map_err(file_fault(&path))?;
-        Ok(preview)
+        Stored { path: folder.join(format!("{id}.json")), folder }
     }
 
     fn count_and_try(
@@ -191,6 +243,12 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
     }
 }
 
+fn rationed(dataset: DatasetId) -> ReleasePreview {
+    let mut preview = judged(dataset, Err(&Reason::Ledger { name: QUOTA.0.into() }));
+    preview.verdict = PreviewVerdict::Untried;
+    preview
+}
+
 fn untried(dataset: DatasetId, worst_case: Statement) -> ReleasePreview {
     let mut preview = judged(dataset, Err(&Reason::Empty));
     (preview.verdict, preview.obstacle) = (PreviewVerdict::Untried, None);
@@ -206,6 +264,6 @@ fn sample(patients: BTreeSet<String>, size: u64, order: &Prf) -> BTreeSet<String
 }
 
 /// A stored preview, with the ledger's time at which it was made.
-fn read(path: &Path) -> Option<(u64, ReleasePreview)> {
+fn read<T: DeserializeOwned>(path: &Path) -> Option<(u64, T)> {
     serde_json::from_slice(&fs::read(path).ok()?).ok()
 }

@@ -23,7 +23,10 @@ use medveil_ledger::{
 use medveil_protocol::{Notice, PreviewVerdict, ReleasePreview, build};
 use medveil_report::Statement;
 
-pub use self::{committee::preview_for_committee, terms::preview_terms};
+pub use self::{
+    committee::{preview_for_committee, try_for_committee},
+    terms::preview_terms,
+};
 use crate::bundle::{Contents, lost_columns};
 use crate::custodian::{Custodian, reason_digest};
 use crate::delivery::Obstacle;

@@ -20,7 +20,7 @@ mod copy;
 mod deletions;
 mod delivered;
 mod note;
-mod others;
+pub(crate) mod others;
 pub(crate) mod precedent;
 mod pseudonyms;
 pub(crate) mod register;

@@ -1,5 +1,7 @@
 //! Custodians of several hospitals answer a question together.
 
+mod trials;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -17,7 +19,7 @@ use medveil_ledger::state::budget::Budget;
 use medveil_ledger::state::contract::Standing;
 use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::state::job::{Job, JobEnd, JobFault};
-use medveil_ledger::terms::{ConsentMode, ReleaseModel};
+use medveil_ledger::terms::{ConsentMode, ReleaseModel, Terms};
 use medveil_ledger::vocabulary::{Effect, Provision, Purpose};
 use medveil_ledger::*;
 use medveil_synth::tumours;
@@ -113,6 +115,10 @@ impl Study {
     }
 
     fn on(chain: Chain, hospitals: u8, plan: AnswerPlan) -> Study {
+        Study::with_terms(chain, hospitals, plan, |_| {})
+    }
+
+    fn with_terms(chain: Chain, hospitals: u8, plan: AnswerPlan, change: fn(&mut Terms)) -> Study {
         let home = tempfile::tempdir().unwrap();
         let chain = Rc::new(RefCell::new(chain));
         let post = Post { home: home.path().into(), chain };
@@ -145,6 +151,7 @@ impl Study {
         (terms.plan, terms.release) = (plan.to_digest(), ReleaseModel::Enclave);
         terms.consent = ConsentMode::OptOut;
         terms.epsilon.per_request = 4_000_000;
+        change(&mut terms);
         let contract = study.chain().publish(1, "joint", terms);
         for number in 2..=hospitals {
             study.chain().apply_action(&key(number), ContractCountersign { contract, revision: 1 });

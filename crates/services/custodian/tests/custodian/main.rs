@@ -55,6 +55,7 @@ mod previews;
 mod private_parts;
 mod profiles;
 mod projects;
+mod recipients;
 mod recoding;
 mod refusal_model;
 mod refusals;

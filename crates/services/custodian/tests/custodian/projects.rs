@@ -14,7 +14,7 @@ use medveil_ledger::state::assumptions::{Assumptions, Controls, Knowledge};
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::state::project::{Deliveries, PatientChanges};
-use medveil_ledger::terms::{ConsentMode, Terms};
+use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::*;
 
 use crate::challenge::audited;
@@ -255,44 +255,6 @@ fn labels_stay_through_newcomers_withdrawals_corrections_and_a_restore() {
     // Newcomers join earlier classes, so a class counts over all deliveries.
     assert!(labels.values().all(|own| labels.values().filter(|other| *other == own).count() >= 5));
     assert!(labels.values().all(|own| own[0] != "*" && !own[1].is_empty()));
-}
-
-#[test]
-fn a_second_project_keeps_the_labels_of_the_first_or_is_refused() {
-    let export = |patients: &mut dyn Iterator<Item = u8>| {
-        let row = |number: u8| {
-            let (sex, year) =
-                (["F", "M"][usize::from(number % 2)], 1950 + u32::from(number).pow(2) % 47);
-            format!("{},{sex},{year}-03-01,{number}.5\n", patient(number))
-        };
-        format!("patient_id,sex,birth_date,glucose\n{}", String::from_iter(patients.map(row)))
-    };
-    let files = [("visits.csv".to_owned(), export(&mut (1..=60)))];
-    let world = World::new(1).holding(files, builtin::text("research-cohort").unwrap());
-    let world = world.consenting((1..=100).filter(|number| number % 3 == 0));
-    world.chain().adopt_newest_rules();
-    let everybody = |terms: &mut Terms| terms.consent = ConsentMode::OptOut;
-    let labels = |project| {
-        let rows = world.released(project, 1).into_iter();
-        BTreeMap::from_iter(rows.map(|row| (row[3].clone(), row[1..3].to_vec())))
-    };
-    world.keeper().turn().unwrap();
-    let first = world.request("first", everybody);
-    world.keeper().turn().unwrap();
-
-    write_source(&world, &export(&mut (1..=100)));
-    world.keeper().turn().unwrap();
-    let second = world.request("second", everybody);
-    world.keeper().turn().unwrap();
-    let (before, after) = (labels(first), labels(second));
-    assert!(after.len() == 100 && before.iter().all(|(patient, own)| after[patient] == *own));
-    assert_eq!(audited(&world, second, 100).verdict, Verdict::Passed);
-
-    // Only a third of the patients have consented, so this cohort cuts across the groups.
-    let third = world.request("third", |_| {});
-    let turn = world.keeper().turn().unwrap();
-    assert!(world.posted(third).is_none(), "{:?} beside {after:?}", labels(third));
-    assert_eq!(turn.ended.last().unwrap().3, "custodian.other_project");
 }
 
 #[test]

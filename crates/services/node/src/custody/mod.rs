@@ -25,6 +25,7 @@
 //! | `care` | referral codes and care views, between a doctor's node and the source |
 //! | `health` | the number of further losses that an object can bear |
 //! | `job_messages` | the sealed messages of jobs, on their way between members |
+//! | `recipient_accounts` | what each recipient has of this member's datasets |
 //! | `job_reviews` | held answers of jobs, for this member's reviewers |
 //! | `peers`, `plans` | requests to other members' nodes; the plans of their contracts |
 //! | `documents`, `search` | documents between members; finding a member that has a file |
@@ -56,6 +57,7 @@ mod plans;
 mod previews;
 mod progress;
 mod recipient;
+mod recipient_accounts;
 mod release;
 mod release_list;
 mod search;

@@ -8,12 +8,14 @@ use std::io;
 use std::time::Duration;
 
 use medveil_custodian::Settings;
-use medveil_custodian::preview::{PreviewError, preview_for_committee, preview_terms};
+use medveil_custodian::preview::{
+    PreviewError, preview_for_committee, preview_terms, try_for_committee,
+};
 use medveil_custodian::selection::Selection;
 use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::state::{contract::Contract, dataset::Dataset, request::Request};
 use medveil_ledger::{Canonical as _, Digest, OrganisationId, RequestId};
-use medveil_protocol::{DraftContract, Previews, ReleasePreview};
+use medveil_protocol::{DraftContract, Previews};
 use tokio::runtime::Handle;
 use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
 
@@ -22,8 +24,7 @@ use crate::custodian::NodeLedger;
 use crate::read::ReadError;
 
 /// The preview that was started last, with the digest of its input.
-pub(super) type Running =
-    tokio::sync::Mutex<Option<(Digest, JoinHandle<io::Result<Vec<ReleasePreview>>>)>>;
+pub(super) type Running = tokio::sync::Mutex<Option<(Digest, JoinHandle<io::Result<Previews>>)>>;
 
 /// How long a caller waits for a preview.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -52,8 +53,13 @@ impl Custody {
     pub async fn preview_terms(&self, draft: DraftContract) -> io::Result<Previews> {
         let DraftContract { contract, terms, .. } = draft;
         let key = Digest::of("medveil/preview/1", &[&contract.0, &terms.encode()]);
-        self.preview(key, terms.plan, move |settings, ledger, owner| {
-            preview_terms(settings, ledger, owner, contract, &terms)
+        if AnswerPlan::parse(terms.plan).is_some() {
+            return Ok(Previews::default());
+        }
+        self.fetch_plan(terms.plan).await;
+        self.preview(key, move |settings, ledger, owner, previews| {
+            previews.datasets = preview_terms(settings, ledger, owner, contract, &terms)?;
+            Ok(())
         })
         .await
     }
@@ -82,15 +88,28 @@ impl Custody {
     /// # Errors
     /// As [`Custody::preview_terms`], or no member supplies the request's criteria.
     pub async fn preview_request(&self, id: RequestId, of: &Reviewers) -> io::Result<Previews> {
-        let ask = &of.request.ask;
+        let (ask, is_query) = (&of.request.ask, AnswerPlan::parse(of.plan).is_some());
         let mut criteria = None;
-        if Selection::is_bound_to(ask) {
-            criteria = Some(self.request_document(id, ask.query).await.map_err(io::Error::other)?);
+        if !is_query {
+            if Selection::is_bound_to(ask) {
+                let document = self.request_document(id, ask.query).await;
+                criteria = Some(document.map_err(io::Error::other)?);
+            }
+            self.fetch_plan(of.plan).await;
         }
-        self.preview(Digest(id.0), of.plan, move |settings, ledger, owner| {
-            preview_for_committee(settings, ledger, owner, id, criteria)
-        })
-        .await
+        let tried = self.preview(Digest(id.0), move |settings, ledger, owner, previews| {
+            if is_query {
+                previews.queries.extend(try_for_committee(settings, ledger, owner, id)?);
+            } else {
+                previews.datasets = preview_for_committee(settings, ledger, owner, id, criteria)?;
+            }
+            Ok(())
+        });
+        let mut previews = tried.await?;
+        if !previews.pending {
+            previews.accounts = self.recipient_accounts(Some(of.request.organisation)).await?;
+        }
+        Ok(previews)
     }
 
     /// The previews of all owners of a request's datasets.
@@ -115,42 +134,43 @@ impl Custody {
         let mut all = Previews::default();
         for (owner, answer) in answers {
             all.unavailable.extend(answer.is_none().then_some(owner));
-            all.pending |= answer.as_ref().is_some_and(|answer| answer.pending);
-            all.datasets.extend(answer.into_iter().flat_map(|answer| answer.datasets));
+            let Previews { datasets, pending, queries, accounts, .. } = answer.unwrap_or_default();
+            all.pending |= pending;
+            all.datasets.extend(datasets);
+            all.queries.extend(queries);
+            all.accounts.extend(accounts);
         }
         all
+    }
+
+    /// A preview asks no other member, so its plan is fetched before it.
+    async fn fetch_plan(&self, plan: Digest) {
+        if self.agent().node().custodian_folder().is_some() {
+            self.plan(plan).await;
+        }
     }
 
     async fn preview(
         &self,
         key: Digest,
-        plan: Digest,
         run: impl FnOnce(
             Settings,
             &NodeLedger,
             OrganisationId,
-        ) -> Result<Vec<ReleasePreview>, PreviewError>
+            &mut Previews,
+        ) -> Result<(), PreviewError>
         + Send
         + 'static,
     ) -> io::Result<Previews> {
-        let mut previews = Previews::default();
-        if AnswerPlan::parse(plan).is_some() {
-            return Ok(previews);
-        }
-        let (folder, owner) = (self.0.folder.clone(), self.organisation());
-        let ledger = NodeLedger::new(self.agent().clone());
+        let (custody, ledger) = (self.clone(), NodeLedger::new(self.agent().clone()));
         let work = move || {
-            let settings = folder.settings().map_err(io::Error::other)?.releases;
-            let settings = settings.map(|settings| settings.within(folder.root()));
-            let Some(settings) = settings.filter(|settings| settings.folder.is_dir()) else {
-                return Ok(Vec::new());
-            };
-            run(settings, &ledger, owner).map_err(io::Error::other)
+            let mut previews = Previews::default();
+            if let Some(settings) = custody.custodian_settings()? {
+                run(settings, &ledger, custody.organisation(), &mut previews)
+                    .map_err(io::Error::other)?;
+            }
+            Ok(previews)
         };
-        // A preview asks no other member, so the plan is fetched before it.
-        if self.agent().node().custodian_folder().is_some() {
-            self.plan(plan).await;
-        }
         let finish = async {
             let mut running = self.0.preview.lock().await;
             if let Some((_, other)) = running.as_mut().filter(|(other, _)| *other != key) {
@@ -162,10 +182,10 @@ impl Custody {
             *running = None;
             result?
         };
-        match tokio::time::timeout(TIMEOUT, finish).await {
-            Ok(datasets) => previews.datasets = datasets?,
-            Err(_) => previews.pending = true,
-        }
-        Ok(previews)
+        tokio::time::timeout(TIMEOUT, finish).await.unwrap_or_else(|_| {
+            let mut previews = Previews::default();
+            previews.pending = true;
+            Ok(previews)
+        })
     }
 }

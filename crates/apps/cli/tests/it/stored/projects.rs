@@ -19,7 +19,23 @@ fn a_consortium_of_0_4_opens_whole() {
 
 #[test]
 fn projects_of_0_4_go_on_with_new_patients() {
-    assert_delivers_february(&Consortium::start("f0dc6228"));
+    let consortium = Consortium::start("f0dc6228");
+    assert_delivers_february(&consortium, &["current", "limited", "own"]);
+
+    // It has the patients of `current` under other labels, which would single out the newcomers.
+    let version = consortium.stored_version();
+    consortium.ok("institute", "project order hospital-1/fifth");
+    consortium.fetch("fifth", version + 1);
+    let home = &consortium.network.home;
+    assert!(home.text("next/fifth/delivery.toml").contains("custodian.other_project"));
+    std::fs::remove_dir_all(home.path("next/fifth")).unwrap();
+
+    let release = consortium.release("current");
+    let request = &consortium.get(&format!("releases/{release}"))["value"]["request"];
+    consortium.ok("institute", &format!("request cancel {}", request.as_str().unwrap()));
+    consortium.eventually("institute", &format!("destruction attest release/{release}"));
+    consortium.ok("institute", "project order hospital-1/fifth");
+    assert_has_february(&consortium, "fifth", version + 2);
 }
 
 #[test]
@@ -37,7 +53,7 @@ fn a_consortium_of_p3_opens_whole_and_passes_on_a_withdrawal() {
 
 #[test]
 fn projects_of_p3_go_on_with_new_patients() {
-    assert_delivers_february(&Consortium::start("65757388"));
+    assert_delivers_february(&Consortium::start("65757388"), &["current", "limited", "own"]);
 }
 
 #[test]
@@ -48,7 +64,7 @@ fn a_consortium_of_p2_opens_whole_and_passes_on_a_withdrawal() {
 
 #[test]
 fn projects_of_p2_go_on_with_new_patients() {
-    assert_delivers_february(&Consortium::start("ae24e147"));
+    assert_delivers_february(&Consortium::start("ae24e147"), &["current", "limited", "own"]);
 }
 
 #[test]
@@ -169,7 +185,7 @@ fn assert_audits_convict_nobody(consortium: &Consortium) {
     }
 }
 
-fn assert_delivers_february(consortium: &Consortium) {
+fn assert_delivers_february(consortium: &Consortium, labels: &[&str]) {
     let home = &consortium.network.home;
     for dataset in names(&home.path("february")) {
         let source = consortium.network.folder(0).join(&dataset);
@@ -181,7 +197,7 @@ fn assert_delivers_february(consortium: &Consortium) {
         let mut datasets = datasets["items"].as_array()?.iter();
         datasets.all(|dataset| dataset["version"] == 2).then_some(())
     });
-    for label in consortium.projects() {
+    for label in labels {
         consortium.ok("institute", &format!("project order hospital-1/{label}"));
     }
 
@@ -196,21 +212,25 @@ fn assert_delivers_february(consortium: &Consortium) {
         home.confirm(&[&format!("network/hospital-1/{dataset}")], &dictionary);
     }
 
-    for label in consortium.projects() {
-        let next = consortium.fetch(&label, consortium.stored_version() + 1);
-        let second = consortium.delivery("second", &label);
-        assert_eq!((next.patients().len(), second.patients()), (CONSENTING, next.patients()));
-        next.assert_keeps(&second, &[PSEUDONYMS, DATES].concat());
-        next.assert_keeps(&consortium.delivery("first", &label), LABELS);
-        let [listed, stored] = ["next", "second"]
-            .map(|folder| home.text(&format!("{folder}/{label}/delivery-withdrawn.lst")));
-        assert_eq!(listed, stored, "{label}");
+    for label in labels {
+        assert_has_february(consortium, label, consortium.stored_version() + 1);
     }
+}
 
-    // These deliveries are this program's own, so an audit must not abstain.
-    for release in consortium.releases() {
-        consortium.ok("regulator", &format!("audit check {}", consortium.challenge(&release)));
-    }
+fn assert_has_february(consortium: &Consortium, label: &str, version: u64) {
+    let next = consortium.fetch(label, version);
+    let second = consortium.delivery("second", label);
+    assert_eq!((next.patients().len(), second.patients()), (CONSENTING, next.patients()));
+    next.assert_keeps(&second, &[PSEUDONYMS, DATES].concat());
+    next.assert_keeps(&consortium.delivery("first", label), LABELS);
+    let [listed, stored] = ["next", "second"].map(|folder| {
+        consortium.network.home.text(&format!("{folder}/{label}/delivery-withdrawn.lst"))
+    });
+    assert_eq!(listed, stored, "{label}");
+
+    // The delivery is this program's own, so an audit must not abstain.
+    let challenge = consortium.challenge(&consortium.release(label));
+    consortium.ok("regulator", &format!("audit check {challenge}"));
 }
 
 /// Such a delivery reads the version of the dataset that the earlier program registered.

@@ -5,14 +5,16 @@ use std::time::Duration;
 use medveil_client::{Client, ClientError};
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::terms::Terms;
-use medveil_ledger::{ContractId, RequestId};
+use medveil_ledger::{ContractId, DatasetId, RequestId};
 use medveil_protocol::{
-    CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, Record, build, paths,
+    CONFIRM_DICTIONARY, DraftContract, PreviewVerdict, Previews, RecipientAccount, Record, build,
+    paths,
 };
 use medveil_report::Statement;
 use medveil_steward::command::extract_summary::lost_columns_line;
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
+use medveil_words::words;
 
 use super::release::percent;
 use crate::node_failure::IntoFailure as _;
@@ -69,11 +71,7 @@ pub(super) fn lines(
 ) -> Vec<String> {
     let mut lines = Vec::new();
     for preview in &previews.datasets {
-        let found = client.get_as::<Record<Dataset>>(&paths::dataset(preview.dataset));
-        let name = found.map_or_else(
-            |_| format!("dataset/{}", preview.dataset),
-            |found| format!("{}/{}", found.value.organisation, found.value.label),
-        );
+        let name = dataset_name(client, preview.dataset);
         let risk = preview.risk_ppm.map(|risk| {
             let label = match is_exact {
                 true => console.text("; risk ", "；风险 "),
@@ -108,9 +106,40 @@ pub(super) fn lines(
         );
         lines.push(caveat.to_owned());
     }
+    for trial in &previews.queries {
+        let (name, language) = (dataset_name(client, trial.dataset), console.language());
+        lines.push(format!("{name}: {}", trial.summary().into_language(language)));
+        lines.extend(trial.advice().map(|advice| advice.into_language(language).to_owned()));
+    }
+    lines.extend(account_lines(client, &previews.accounts, console));
     let silent = console.text("its node gave no preview", "其节点未提供预览");
     lines.extend(previews.unavailable.iter().map(|owner| format!("{owner}: {silent}")));
     lines
+}
+
+/// What an applicant already has: a line for each dataset, and one for each disclosure.
+pub(super) fn account_lines(
+    client: &Client,
+    accounts: &[RecipientAccount],
+    console: &Console,
+) -> Vec<String> {
+    let (mut lines, language) = (Vec::new(), console.language());
+    for account in accounts {
+        let (name, recipient) = (dataset_name(client, account.dataset), account.recipient);
+        let has = words!("what {recipient} has of {name}: ", "{recipient} 已获得的 {name} 数据：");
+        lines.push(has.into_language(language) + &account.summary().into_language(language));
+        lines.extend(account.disclosures.iter().map(|own| {
+            format!("  request/{}: {}", own.request, own.content.in_words().into_language(language))
+        }));
+    }
+    lines
+}
+
+fn dataset_name(client: &Client, id: DatasetId) -> String {
+    client.get_as::<Record<Dataset>>(&paths::dataset(id)).map_or_else(
+        |_| format!("dataset/{id}"),
+        |found| format!("{}/{}", found.value.organisation, found.value.label),
+    )
 }
 
 /// The verdict, the risks, and one line for each table that leaves.

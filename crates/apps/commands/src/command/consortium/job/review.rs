@@ -1,11 +1,13 @@
 //! `medveil job review`: people at the hospitals release or refuse held answers.
 
+use crate::command::consortium::previews::account_lines;
 use clap::{Args, Subcommand};
 use medveil_client::Client;
 use medveil_ledger::RequestId;
 use medveil_ledger::action::RequestVote;
 use medveil_ledger::state::job::Job;
-use medveil_protocol::{HeldAnswer, List, Record, SmallSelections, paths};
+use medveil_ledger::state::request::Request;
+use medveil_protocol::{HeldAnswer, List, RecipientAccount, Record, SmallSelections, paths};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use serde_json::json;
@@ -105,6 +107,11 @@ fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Res
         return console.json(&held);
     }
     super::show(client, id, false, console)?;
+    let applicant =
+        get::<Record<Request>>(client, &paths::request(id), console)?.value.organisation;
+    let path = paths::recipients().with("organisation", applicant);
+    let accounts = get::<List<RecipientAccount>>(client, &path, console)?.items;
+    account_lines(client, &accounts, console).iter().try_for_each(|line| console.print(line))?;
     let reasons = held.reasons.iter().map(|reason| {
         let label = console.text("reason", "暂扣原因");
         format!("  {label}: {} ({})", console.text(&reason.en, &reason.zh), reason.code)
