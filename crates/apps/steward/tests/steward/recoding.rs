@@ -384,3 +384,26 @@ fn means_stay_numeric_gaps_stay_gaps_and_classes_are_diverse() {
         assert!(class.len() >= 6 && (ill - 0.43).abs() <= 0.2);
     }
 }
+
+#[test]
+fn a_reversed_stay_that_ends_on_its_true_day_by_chance_verifies() {
+    let home = Home::new();
+    let row = |n: usize| {
+        let admission = format!("2018-{:02}-{:02}", 1 + n * 7 % 12, 1 + n * 11 % 28);
+        let discharge = format!("2018-{:02}-{:02}", 1 + n * n % 11, 1 + n * 5 % 27);
+        format!("P{},{},{admission},{discharge}\n", 7000 + n, ["F", "M"][n % 2])
+    };
+    let rows = String::from_iter((0..1500).map(row));
+    home.write("visits.csv", format!("patient_id,sex,admit_date,discharge_date\n{rows}"));
+    home.ok(&[
+        "deid",
+        "visits.csv",
+        "--plan",
+        "gbt-37964-controlled",
+        "--key",
+        "k.key",
+        "--out",
+        "out",
+    ]);
+    home.ok(&["verify", "out/receipt.json", "--raw", "visits.csv", "--key", "k.key"]);
+}

@@ -211,7 +211,9 @@ impl<'a> RowLabels<'a> {
         };
         let agrees = recoded
             .map_or(part == Part::Length && row[start].label.is_empty(), |days| days == told);
-        let is_unshifted = row[at].label == row[at].raw && told < 0;
+        // A stay that ends before it begins in the source too may end on its true day by chance.
+        let is_unshifted =
+            row[at].label == row[at].raw && told < 0 && actual.is_none_or(|days| days >= 0);
         if !agrees || is_unshifted || part == Part::Discharge && told != 0 && actual? == 0 {
             return None;
         }
