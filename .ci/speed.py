@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import argparse
 import csv
+import datetime
+import itertools
 import os
 import shutil
 import statistics
@@ -37,6 +39,14 @@ sex = "default"
 "medications.atc" = "default"
 "medications.dose" = "default"
 "medications.prescribed_date" = "default"
+"""
+
+QUERY = """\
+kind = "table"
+title = "Insurance by sex"
+from = "patients"
+where = [{{ column = "birth_date", from = "{born}" }}]
+by = [{{ column = "sex" }}, {{ column = "insurance_type" }}]
 """
 
 PLAN = "research-cohort"
@@ -82,6 +92,14 @@ class Inputs:
             for table in self.synthetic("csv", patients).glob("*.csv"):
                 copy_without_column(table, partial / table.name, "note")
             partial.rename(path)
+        return path
+
+    def patients_only(self, patients: int) -> Path:
+        path = self.folder / f"patients-{patients}"
+        if not path.exists():
+            table = self.synthetic("csv", patients) / "patients.csv"
+            path.mkdir()
+            shutil.copy(table, path)
         return path
 
     def confirmed_dictionary(self, extract: Path) -> Path:
@@ -135,6 +153,34 @@ class Benchmarks:
         # A run is so short that its time varies more.
         self.compare("Adult", ["anonymize", table, *model, *options], repeats=7)
 
+    def accounts(self) -> None:
+        """Answers and releases to a recipient with a long account, and to one without any."""
+        # The smallest table leaves the account the largest share of the time.
+        extract = self.inputs.patients_only(self.options.account_patients)
+        with tempfile.TemporaryDirectory(prefix="accounts-") as scratch:
+            keys = [Path(scratch, name) for name in ("long.key", "new.key")]
+            queries = (write_query(Path(scratch), number) for number in itertools.count())
+
+            def answer(key: Path, query: Path) -> Command:
+                recipient = ["--key", key, "--recipient-name", "River", "--out", "answer"]
+                return [self.options.program, "job", "run", query, extract, *recipient]
+
+            def release(key: Path, _: Path) -> Command:
+                recipient = ["--key", key, "--recipient-name", "River", "--study", "heart"]
+                return [*self.release(extract, PLAN), *recipient]
+
+            for key in keys:
+                run([self.options.program, "key", "new", "--out", key])
+            for query in itertools.islice(queries, self.options.entries):
+                run(answer(keys[0], query))
+            for name, job in ("an answer", answer), ("a release", release):
+                # Each round has a new query, since a repeated one gets its stored answer.
+                new = itertools.islice(queries, 3 * self.options.rounds)
+                rounds = [[run(job(key, query)) for key in keys] for query in new]
+                long, short = (median(costs) for costs in zip(*rounds))
+                print(f"{name}, {self.options.entries:,} entries: {long}\n{name}, none: {short}")
+                print(f"{name}: {long.wall / short.wall:.2f} times the wall time", flush=True)
+
     def release(self, extract: Path, plan: str) -> Command:
         schema = ["--schema", self.inputs.confirmed_dictionary(extract), "--require-confirmed"]
         return [self.options.program, "deid", extract, "--plan", plan, *schema, "--out", "release"]
@@ -165,7 +211,16 @@ PARTS: dict[str, Callable[[Benchmarks], None]] = {
     "tenfold": Benchmarks.tenfold,
     "cores": Benchmarks.cores,
     "adult": Benchmarks.adult,
+    "accounts": Benchmarks.accounts,
 }
+
+
+def write_query(folder: Path, number: int) -> Path:
+    """A table of a cohort that is younger for each higher number."""
+    born = datetime.date(1940, 1, 1) + datetime.timedelta(days=15 * number)
+    path = folder / f"{number}.toml"
+    path.write_text(QUERY.format(born=born))
+    return path
 
 
 def main() -> None:
@@ -188,6 +243,8 @@ def parse_arguments() -> argparse.Namespace:
     add("--patients", type=positive, default=33_000, help="for `study`, `tenfold`, `cores` (33000)")
     add("--format-patients", type=positive, default=3_000, help="for `formats` (3000)")
     add("--memory-patients", type=positive, default=250_000, help="for `memory` (250000)")
+    add("--account-patients", type=positive, default=330_000, help="for `accounts` (330000)")
+    add("--entries", type=positive, default=1_000, help="for `accounts` (1000)")
     add(
         "--inputs",
         type=absolute,

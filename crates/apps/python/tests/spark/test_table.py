@@ -88,7 +88,9 @@ def thirds(table):
     return table.slice(0, 1001), table.slice(0, 0), table.slice(1001, 4500), table.slice(5501)
 
 
-def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, twin_key, tmp_path, logs):
+def test_records_and_receipt_are_those_of_a_single_machine(
+    spread, years, key, twin_key, tmp_path, logs
+):
     plan, out = medveil.Plan.from_text(WHOLE), tmp_path / "release"
     # Under one key in twenty, two patients have the same eight digits. Under this one, none do.
     key.write_text(f"medveil-key-v1\n{hashlib.sha256(b'key').hexdigest()}\n")
@@ -156,7 +158,9 @@ def test_a_small_random_table_is_refused_as_on_a_single_machine(spark, key, tmp_
         "tele-consultation",
     ],
 )
-def test_built_in_plans_release_the_records_of_a_single_machine(name, spread, years, key, twin_key, tmp_path):
+def test_built_in_plans_release_the_records_of_a_single_machine(
+    name, spread, years, key, twin_key, tmp_path
+):
     parts = years.slice(0, 300), years.slice(3000, 300)
     plan, out = medveil.Plan(name), tmp_path / "release"
     single = plan.apply(pyarrow.concat_tables(parts), key=twin_key, study="s")
