@@ -42,6 +42,10 @@ async function approve(u, title) {
   await u.click(title);
   assert.ok((await u.text()).includes(AIM));
   assert.equal(fs.readFileSync(await u.download("批件 #1.txt"), "utf8"), title);
+  if (title.startsWith("Glucose")) {
+    await u.eventually(["the query fits the data", "查询与数据相符"]);
+    await u.see(["What the applicant already has", "申请方已获得的数据"]);
+  }
   await u.click(["Approve", "批准"]);
   if (title.startsWith("Cohort")) await u.see(["Latest count in", "最近一次计数"]);
   await u.sign();
@@ -219,6 +223,14 @@ task(12, "a researcher builds a study and reads its answer", async ({ actAs, say
   await report.getByRole("cell", { name: withInterval }).first().waitFor();
   await report.getByRole("img", { name: say("Patients by sex", "各组患者数") }).first().waitFor();
   assert.equal(await statusFor(committee, `/api/v1${new URL(u.page.url()).pathname}/result`), 403);
+});
+
+task("12-account", "a steward sees what each recipient has", async ({ actAs }) => {
+  const u = await actAs("steward");
+  await u.menu(["Releases", "发布包"]);
+  await u.click(["What each recipient has", "各接收方已获得的数据"]);
+  await u.see(["records of", "名患者的明细"]);
+  await u.see(["an answer with noise", "加噪答复"]);
 });
 
 task(13, "a researcher copies the citation of a release", async ({ actAs, say }) => {
