@@ -25,7 +25,7 @@ use crate::rules::Rules;
 use crate::strength::Strength;
 use crate::study::{self, Analysis};
 use crate::survival::Survival;
-use crate::table::{Figures, Table};
+use crate::table::{Figures, Hidden, Table};
 use crate::table_one::{self, TableOne};
 use crate::told::Told;
 use crate::told::repetition::Basis;
@@ -305,6 +305,21 @@ impl Answer {
             }
             (_, inference) => inference.iter().map(Inference::coefficient_csv).collect(),
         }
+    }
+
+    /// Whether it hides a cell because of an earlier answer or release. Which cells those are
+    /// describes the few patients by whom the two differ.
+    pub fn hides_differences(&self) -> bool {
+        let is_own = match (&self.found, &self.table_one) {
+            (_, Some(table)) => table.reasons().flatten().any(|why| why == Hidden::Earlier),
+            (Found::Table(table), None) => table.hidden().any(|why| why == Hidden::Earlier),
+            _ => false,
+        };
+        is_own
+            || self.analyses.iter().any(|analysis| match analysis {
+                Analysis::Answered { answer, .. } => answer.hides_differences(),
+                Analysis::Refused { .. } => false,
+            })
     }
 
     /// The numbers of shown and of hidden figures.

@@ -18,6 +18,10 @@ pub(crate) const FRAGILE: u8 = 2;
 pub(crate) const FOREIGN: u8 = 4;
 /// Its answer is under review, so the recipient may or may not get it.
 pub(crate) const HELD: u8 = 8;
+/// Hosted scripts can count its patients, but perhaps none has.
+pub(crate) const HOSTED: u8 = 16;
+/// The recipient may lack a figure about such a group, so an equal one is no repetition.
+const UNCERTAIN: u8 = HELD | HOSTED;
 
 /// How many versions of a figure, each with its own cell-key noise, a recipient can average.
 const MAX_VERSIONS: usize = 24;
@@ -191,7 +195,7 @@ impl Told {
             let Some(groups) = self.groups.get(name) else { continue };
             let mut near = groups.near(count, sketch, fewest);
             found.direct_distance = near.iter().fold(found.direct_distance, |a, b| a.min(b.0));
-            let is_same = |(distance, marks): &(u64, u8)| *distance == 0 && marks & HELD == 0;
+            let is_same = |(distance, marks): &(u64, u8)| *distance == 0 && marks & UNCERTAIN == 0;
             let is_repeat = near.iter().any(is_same);
             if !is_repeat {
                 let size = if is_shares { Sketch::persons_with_digests } else { Sketch::persons };
@@ -199,7 +203,7 @@ impl Told {
                 if count >= fewest && distance < fewest && marks != 0 {
                     near.push((distance, marks));
                 }
-                if !is_shares && distance == 0 && marks & (HELD | FOREIGN) == 0 {
+                if !is_shares && distance == 0 && marks & (UNCERTAIN | FOREIGN) == 0 {
                     found.combination = Some(id);
                 }
             }
@@ -242,7 +246,7 @@ impl Told {
 
     fn delivered(&self, name: &str) -> impl Iterator<Item = &Earlier> {
         let all = self.groups.get(name).into_iter().flat_map(|groups| &groups.all);
-        all.filter(|earlier| earlier.origin.marks & HELD == 0)
+        all.filter(|earlier| earlier.origin.marks & UNCERTAIN == 0)
     }
 }
 

@@ -401,6 +401,7 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("different", "登记：两个相近的名称属于互不共享数据的接收方"),
             ("moved", "登记：该研究的历次交付自始至终仅由此接收方持有"),
             ("destroyed", "登记：接收方已销毁该研究的全部交付"),
+            ("compared", "登记：接收方已有的精确数字均不涉及该研究的变量"),
             ("accept_loss", "在记录丢失的情况下继续；此后不再与丢失的内容对照"),
             ("by", "你的姓名，与登记内容一同保存"),
             ("out", "将台账写成网页，供委员会查阅"),

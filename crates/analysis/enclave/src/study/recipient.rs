@@ -75,6 +75,11 @@ impl Study {
         })
     }
 
+    /// Whether any delivery is entered in an account.
+    pub fn is_entered(&self) -> Result<bool> {
+        Ok(self.state()?.holdings.is_some())
+    }
+
     /// The number of the latest delivery, and the record numbers of its patients.
     pub fn patients(&self) -> Result<(u32, Vec<String>)> {
         let state = self.state()?;

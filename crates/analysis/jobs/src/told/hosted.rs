@@ -12,6 +12,9 @@ use crate::error::JobError;
 use crate::people::People;
 use crate::rules::CELL_KEY;
 
+/// Stands in such an entry in place of the digest of a question.
+pub(super) const NO_QUESTION: &str = "hosted";
+
 impl Told {
     /// Records the patients with these `ids` in the first of a recipient's `folders`. `study` is a
     /// name of letters and digits. Returns the name of the entry, and whether the patients differ
@@ -36,7 +39,7 @@ impl Told {
 
         let name = format!("{study}_{delivery}");
         let part = Part { of: "", people: &people, joint: None };
-        told.write(&name, ("", ""), std::iter::once(part), None)?;
+        told.write(&name, (NO_QUESTION, ""), std::iter::once(part), None)?;
         Ok((name, is_near || is_unknown))
     }
 }

@@ -26,7 +26,7 @@ use self::entry::{Entry, Group};
 use crate::answer::Answer;
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
-use crate::nearness::{EARLIER, Earlier, FOREIGN, FRAGILE, Groups, HELD};
+use crate::nearness::{EARLIER, Earlier, FOREIGN, FRAGILE, Groups, HELD, HOSTED};
 use crate::people::{People, fingerprint};
 use crate::selection::Released;
 use crate::span::Origin;
@@ -161,7 +161,8 @@ impl Told {
                 return Err(fail(&path, problem));
             }
             let foreign = if entry.hospitals == told.hospitals { 0 } else { FOREIGN };
-            let marks = EARLIER | foreign | if entry.held { HELD } else { 0 };
+            let hosted = if entry.question == hosted::NO_QUESTION { HOSTED } else { 0 };
+            let marks = EARLIER | foreign | hosted | if entry.held { HELD } else { 0 };
             for (group, sketch) in entry.groups.into_iter().zip(sketches) {
                 // A group that was told many times is held once.
                 let is_new = !told.is_full && known.insert((group.clone(), marks));

@@ -216,3 +216,48 @@ fn the_worked_example_prints_what_the_manual_shows() {
         assert!((limit("lower")..limit("upper")).contains(&3.4));
     }
 }
+
+#[test]
+fn a_history_from_outside_the_account_is_read_in() {
+    let home = clinic();
+    home.copy("k.key", "former.key");
+    let exact = ["--rules", "cms", "--key"];
+    ask(&home, "first", &[&exact[..], &["former.key"]].concat());
+    home.copy("former.key.studies/answers/unnamed", "told");
+
+    // Its answer hides a figure that differs by one patient.
+    export(&home, 299);
+    let own = [&exact[..], &["k.key", "--recipient-name", "River"]].concat();
+    let second = ask(&home, "second", &[&own[..], &["--history", "told"]].concat()).json();
+    assert_eq!((&second["earlier"], &second["shown"]), (&1.into(), &0.into()));
+    let listed = home.ok(&["recipients", "--key", "k.key"]).stdout;
+    assert_eq!(listed.matches("read in from a history").count(), 1, "{listed}");
+}
+
+#[test]
+fn a_first_delivery_does_not_differ_from_an_exact_answer_by_one_patient() {
+    let home = clinic();
+    let terms = ["--key", "k.key", "--recipient-name", "River"];
+    ask(&home, "answer", &[&terms[..], &["--rules", "cms"]].concat());
+    export(&home, 299);
+    home.confirm(&["visits.csv"], "d.toml");
+    let run = ["deid", "visits.csv", "--schema", "d.toml", "--study", "heart", "--out", "release"];
+    let deliver = || home.run(&[&run[..], &terms].concat());
+    let said = deliver();
+    assert!(said.code != Some(0) && said.stderr.contains("--compared"), "{}", said.all());
+    home.ok(&["recipients", "--key", "k.key", "--compared", "heart", "--by", "Bo"]);
+    assert_eq!(deliver().code, Some(0));
+}
+
+#[test]
+fn a_reviewer_is_told_of_hidden_differences_and_approves_no_changed_folder() {
+    let home = clinic();
+    let exact = ["--key", "k.key", "--rules", "cms", "--by", "Lin"];
+    ask(&home, "all", &exact);
+    home.write("q.toml", home.text("q.toml") + "\nwhere = [{ column = 'hba1c', from = 5.005 }]");
+    ask(&home, "nearly", &exact);
+    let approve = || home.run(&["job", "approve", "nearly", "--key", "k.key"]);
+    assert!(approve().stdout.contains("describes those patients"), "{}", approve().all());
+    home.copy("all/answer.csv", "nearly/answer.csv");
+    assert!(approve().stderr.contains("have changed"), "{}", approve().all());
+}

@@ -145,8 +145,8 @@ impl Life {
         self.received[to].extend((said.code == Some(0)).then_some(out));
     }
 
-    /// The reviewers know nothing but what they are shown, and approve unless it warns them.
-    fn run_script(&mut self, number: usize, to: usize) {
+    /// Loads the export into the recipient's hosted study, and returns the study's name.
+    fn load_hosted(&self, number: usize, to: usize) -> String {
         let home = &self.home;
         let ok = |line: &str| home.ok(&Vec::from_iter(line.split_whitespace())).stdout;
         let study = if self.forgets { format!("hosted{number}") } else { format!("hosted{to}") };
@@ -167,7 +167,13 @@ impl Life {
             load.extend(["--key", "k.key", "--recipient-name", RECIPIENTS[to]]);
         }
         home.ok(&load);
+        study
+    }
 
+    /// The reviewers know nothing but what they are shown, and approve unless it warns them.
+    fn run_script(&mut self, number: usize, to: usize) {
+        let (study, home) = (self.load_hosted(number, to), &self.home);
+        let ok = |line: &str| home.ok(&Vec::from_iter(line.split_whitespace())).stdout;
         home.write("count.py", COUNT);
         let said = ok(&format!("enclave submit {study} count.py --title n --code {study}.a"));
         let run = said.split_whitespace().next().unwrap();
@@ -312,6 +318,18 @@ fn a_script_differs_from_no_answer_or_script_by_a_few_patients() {
         assert_eq!(live(true, steps.clone()).search(), [Leak::ExactDifference].into(), "{steps:?}");
         assert_eq!(live(false, steps.clone()).search(), [].into(), "{steps:?}");
     }
+
+    // The study has had all patients before, but its only output lacks one.
+    let mut life = live(false, []);
+    life.load_hosted(0, 0);
+    life.patients.retain(|patient| *patient > 0);
+    life.export();
+    life.take(1, script);
+    life.patients.push(0);
+    life.export();
+    life.take(2, Step::Query { to: 0, since: 1949, is_exact: true });
+    assert_eq!((life.received[0].len(), life.search()), (2, [].into()));
+
     let ordinary = live(false, [script, script, Step::Admit(40), script]);
     assert_eq!(ordinary.received[0].len(), 3);
 }

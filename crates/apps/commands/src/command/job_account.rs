@@ -12,6 +12,7 @@ use medveil_run::key_file;
 use medveil_run::recipients::{Accounts, Answer, Disclosure, Kind, with_subfolders};
 use medveil_steward::command::{now, read_key, recipients};
 use medveil_steward::failure::Failure;
+use medveil_words::Words;
 
 use super::job_args::RunJobArgs;
 use super::job_failure::failed;
@@ -24,6 +25,8 @@ pub(super) struct Recipient {
     folders: Vec<PathBuf>,
     /// The key of the patients' fingerprints, and of the noise.
     pub(super) key: Prf,
+    /// The patients of the exports from which an exact answer is made.
+    patients: Vec<u64>,
     _turn: File,
 }
 
@@ -32,7 +35,8 @@ impl Recipient {
     pub(super) fn open(args: &RunJobArgs) -> Result<Recipient, Failure> {
         let (key_file, master) = owners_key(args.key.as_deref())?;
         let accounts = recipients::open(&key_file, &master)?;
-        let given = args.recipient_name.clone().filter(|name| !name.trim().is_empty());
+        let given = args.recipient_name.clone();
+        recipients::check_named(given.as_deref())?;
         given
             .as_ref()
             .map(|name| accounts.check_name(name))
@@ -47,7 +51,8 @@ impl Recipient {
         accounts.check_answers(name.as_deref()).map_err(Failure::refusal)?;
 
         let key = accounts.answer_key();
-        let mut recipient = Recipient { accounts, name, folders, key, _turn: turn };
+        let mut recipient =
+            Recipient { accounts, name, folders, key, patients: Vec::new(), _turn: turn };
         args.history.iter().try_for_each(|folder| recipient.read_in(folder))?;
         Ok(recipient)
     }
@@ -66,15 +71,17 @@ impl Recipient {
         self.accounts.of(self.name.as_deref()).filter_map(Disclosure::answer).count()
     }
 
-    /// The ids of those patients whose records it has from a release. Noise covers them.
-    pub(super) fn released(
-        &self,
+    /// Notes the patients of an export, and returns the ids of those whose records it has from a
+    /// release. With noise, neither matters.
+    pub(super) fn meet(
+        &mut self,
         args: &RunJobArgs,
         records: &Records,
     ) -> Result<Vec<String>, Failure> {
         if args.rules.is_noisy() {
             return Ok(Vec::new());
         }
+        self.patients.extend(records.patient_ids().map(patient_key));
         let rolls =
             self.accounts.released_patients(self.name.as_deref()).map_err(Failure::refusal)?;
         let is_held = |id: &&str| rolls.iter().any(|roll| roll.contains(patient_key(id)));
@@ -85,7 +92,7 @@ impl Recipient {
     pub(super) fn enter(
         &mut self,
         (args, query): (&RunJobArgs, &Query),
-        output: &Output,
+        (output, cautions): (&Output, Vec<Words>),
         (folder, entry): (&Path, &str),
     ) -> Result<(), Failure> {
         let is_private = query.question.privacy.is_some();
@@ -99,9 +106,11 @@ impl Recipient {
             rules: if is_private { "privacy" } else { args.rules.name }.to_owned(),
             author: is_exact.then(|| args.by.clone().unwrap_or_else(login_name)),
             approved_by: None,
+            cautions,
         };
+        let cohort = is_exact.then(|| self.accounts.cohort(self.patients.drain(..)));
         let entry = Disclosure::new(self.name.clone(), now(), entry.into(), Kind::Answer(answer));
-        Ok(self.accounts.add_all(vec![entry])?)
+        Ok(self.accounts.add_all(vec![Disclosure { cohort, ..entry }])?)
     }
 
     /// The account's entry for an answer.

@@ -58,7 +58,7 @@ impl Site {
 /// The reply, and the name of its entry in the hospitals' records.
 pub(super) fn answer(
     (args, query): (&RunJobArgs, &Query),
-    recipient: &Recipient,
+    recipient: &mut Recipient,
     sites: &[Site],
     console: &Console,
 ) -> Result<(Reply, String), Failure> {
@@ -79,7 +79,7 @@ pub(super) fn answer(
             _ => failed(JobError::At { hospital: name.clone(), error: Box::new(error) }),
         };
         let records = query.read(data, &job).map_err(named)?;
-        let released = recipient.released(args, &records)?;
+        let released = recipient.meet(args, &records)?;
         let (seed, key, told) = (random()?, recipient.key.clone(), Some(told.clone()));
         let hospital =
             Hospital::for_query(terms.clone(), query.clone(), name, &seed, records, key, told)

@@ -12,7 +12,7 @@ use medveil_words::Words;
 use serde_json::json;
 
 use super::job_account::Recipient;
-use super::job_approval::{NOTICE, notice, standing};
+use super::job_approval::{NOTICE, cautions, notice, standing};
 use super::job_args::RunJobArgs;
 use super::job_failure::{failed, held_or_failed};
 use super::job_joint::{self, Site};
@@ -42,6 +42,12 @@ pub(super) fn run(
     let query = super::job::read(&args.question)?;
     let mut recipient = Recipient::open(args)?;
     let earlier = recipient.answers();
+    if args.recipient_name.is_some() && args.key.is_none() {
+        console.warn(console.text(
+            "without --key, the answer is not compared with what has left under the hospital's key",
+            "未指定 --key，本答复不会与医院密钥下已发布的内容对照",
+        ));
+    }
 
     // The answer is recorded before it is written, so its folder must be certain.
     let stage = Stage::new(&args.out, &args.data, args.overwrite).map_err(Failure::unusable)?;
@@ -103,8 +109,8 @@ fn at_once(
     bar.finish_and_clear();
     let records = records.map_err(failed)?;
 
+    let released = recipient.meet(args, &records)?;
     let ((folder, others), key) = (recipient.folders(None)?, &recipient.key);
-    let released = recipient.released(args, &records)?;
     let told = Told::read_with(&folder, &others, key).map_err(failed)?;
     let mut told =
         told.releasing(&args.release).with_released(released.iter().map(String::as_str), key);
@@ -128,8 +134,9 @@ fn enter(
     };
     answer.strength = args.strength();
     let output = Output::new(&answer, &query.question, chrono::Utc::now().date_naive().to_string());
-    recipient.enter((args, query), &output, (folder, &record(&answer)?))?;
-    let doubts = answer.doubts().iter().map(|doubt| answer.explain(*doubt)).collect();
+    let doubts = Vec::from_iter(answer.doubts().iter().map(|doubt| answer.explain(*doubt)));
+    let cautions = cautions(&answer, &doubts);
+    recipient.enter((args, query), (&output, cautions), (folder, &record(&answer)?))?;
     Ok(Entered { output, is_repeated: false, doubts })
 }
 

@@ -58,6 +58,19 @@ pub fn check(args: &DeidArgs<impl Args>) -> Result<(), Failure> {
     stage.map(drop).map_err(Failure::invalid)
 }
 
+/// A one-time key has no accounts, so its release would meet nothing that the recipient has.
+fn check_recipient(options: &RunOptions) -> Result<(), Failure> {
+    super::recipients::check_named(options.recipient_name.as_deref())?;
+    if options.recipient_name.is_none() || options.key.is_some() {
+        return Ok(());
+    }
+    Err(Failure::invalid(message!(
+        "study.recipient",
+        "--recipient-name needs --key, beside which the recipient's account is kept",
+        "使用 --recipient-name 时须指定 --key，接收方台账保存在密钥旁"
+    )))
+}
+
 /// The folder of `--out`, or else the default ones.
 pub(super) fn folders(args: &DeidArgs<impl Args>) -> OutputFolders<'_> {
     match &args.out {
@@ -82,6 +95,7 @@ const STAGES: [(&str, &str); 3] = [
 pub fn run<E: Extension>(args: &DeidArgs<E::LinkArgs>, console: &Console) -> Result<(), Failure> {
     let start = Instant::now();
     let options = options(args)?;
+    check_recipient(&options)?;
     let plan = plan_of_study((args.plan.as_deref(), args.study_file.as_ref()), &options, console)?;
     let expected = expected_delivery(args, &options)?;
     let plan = image_review::with_decisions(plan, args.image_decisions.as_deref())?;

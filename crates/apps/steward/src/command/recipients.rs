@@ -34,6 +34,9 @@ pub struct RecipientsArgs {
     /// State that the recipient has destroyed all deliveries of this study
     #[arg(long, value_name = "STUDY", group = "statement")]
     destroyed: Option<String>,
+    /// State that no exact figure of its recipient covers a variable of this study
+    #[arg(long, value_name = "STUDY", group = "statement")]
+    compared: Option<String>,
     /// Go on without lost records. What they describe is then no longer compared
     #[arg(long, group = "statement")]
     accept_loss: bool,
@@ -77,7 +80,7 @@ pub fn run(args: &RecipientsArgs, console: &Console) -> Result<(), Failure> {
     }
     if let Err(loss) = accounts.check_complete() {
         console.warn(line(&loss.into(), console));
-    } else if all.is_empty() {
+    } else if all.is_empty() && accounts.statements().is_empty() {
         console.note(console.text("nothing has left under this key", "该密钥下尚无任何发布或答复"));
     }
     all.iter().try_for_each(|account| print(account, console))?;
@@ -95,6 +98,18 @@ pub fn open(key_file: &Path, key: &MasterKey) -> Result<Accounts, Failure> {
     })
 }
 
+/// Refuses an empty name, as from an unset variable, which would escape its recipient's account.
+pub fn check_named(name: Option<&str>) -> Result<(), Failure> {
+    if name.is_none_or(|name| name.contains(char::is_alphanumeric)) {
+        return Ok(());
+    }
+    Err(Failure::invalid(message!(
+        "study.recipient",
+        "--recipient-name is empty; name the recipient, or leave the option out",
+        "--recipient-name 为空；请填写接收方名称，或去掉该选项"
+    )))
+}
+
 /// Prints all that one recipient has.
 pub fn print(account: &Account, console: &Console) -> Result<(), Failure> {
     console.print(line(&account.title(), console))?;
@@ -110,6 +125,7 @@ impl RecipientsArgs {
         same.or(pair(&self.different).map(|names| Subject::Different { names }))
             .or(pair(&self.moved).map(|[study, to]| Subject::Moved { study, to }))
             .or(self.destroyed.clone().map(|study| Subject::Destroyed { study }))
+            .or(self.compared.clone().map(|study| Subject::Compared { study }))
             .or(self.accept_loss.then_some(Subject::Loss))
     }
 }

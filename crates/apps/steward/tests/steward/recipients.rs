@@ -299,3 +299,59 @@ fn the_page_lists_who_has_what_and_keeps_names_as_text() {
     );
     assert!(page.contains("heart, delivery 1: 400 patients") && page.contains("it finds up to"));
 }
+
+#[test]
+fn a_backup_is_noticed_in_another_place_too() {
+    let clinic = Clinic::new();
+    is_delivered(clinic.deliver(("skin", "s1"), "Harbour College", &BASIC, &[]));
+    for name in ["k.key", "k.key.studies"] {
+        clinic.0.copy(name, &format!("backup-{name}"));
+    }
+    is_delivered(clinic.basic("heart", "h1"));
+    let restored = clinic.deliver(("lung", "l1"), RIVER, &BASIC, &["--key", "backup-k.key"]);
+    is_stopped(restored, "lacks 1 of the releases");
+}
+
+#[test]
+fn a_recipient_keeps_all_patients_that_it_got_without_a_study_name() {
+    let clinic = Clinic::new();
+    for (patients, out) in [(0..200, "a"), (200..400, "b")] {
+        clinic.export(patients);
+        let terms = ["--schema", "d.toml", "--key", "k.key", "--recipient-name", RIVER];
+        clinic.0.ok(&[&["deid", "patients.csv", "--out", out], &terms[..]].concat());
+    }
+    clinic.export((0..200).step_by(3));
+    is_stopped(clinic.basic("heart", "h1"), "in classes below 5");
+}
+
+#[test]
+fn a_second_study_stops_if_the_labels_miss_its_needs_and_passes_without_any() {
+    let clinic = Clinic::new();
+    // So few patients cannot keep their years of birth.
+    clinic.export(0..150);
+    is_delivered(clinic.basic("heart", "h1"));
+    for (need, cause) in [("1 year", "`heart`"), ("10 years", "another precision")] {
+        clinic.0.write("n.toml", format!("[variables]\nbirth_date = '{need}'\nsex = 'default'"));
+        let terms = ["--schema", "d.toml", "--key", "k.key", "--recipient-name", RIVER];
+        let run = ["deid", "patients.csv", "--needs", "n.toml", "--study", "lung", "--out", "l1"];
+        is_stopped(clinic.0.run(&[&run[..], &terms].concat()), cause);
+    }
+    is_delivered(clinic.deliver(("results", "r1"), RIVER, &[], &[]));
+}
+
+#[test]
+fn studies_that_a_statement_brings_together_have_no_combined_risk() {
+    let clinic = Clinic::new();
+    is_delivered(clinic.basic("heart", "h1"));
+    is_delivered(clinic.deliver(("skin", "s1"), "Harbour College", &BASIC, &[]));
+    assert!(clinic.accounts()["recipients"][1]["risk"].is_number());
+    clinic.state(&["--same", RIVER, "Harbour College"]);
+    assert!(clinic.accounts()["recipients"][0]["risk"].is_null());
+}
+
+#[test]
+fn a_recipient_needs_a_name_and_a_key() {
+    let clinic = Clinic::new();
+    is_stopped(clinic.deliver(("heart", "h1"), "", &BASIC, &[]), "is empty");
+    is_stopped(clinic.0.run(&["deid", "patients.csv", "--recipient-name", RIVER]), "needs --key");
+}

@@ -8,6 +8,7 @@ use std::{fmt, io};
 use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::HashMap;
 use medveil_deid_core::kind::Kind;
+use medveil_deid_core::needs::Fit;
 use medveil_risk::Arrival;
 use medveil_schema::{header_key, table_name};
 
@@ -81,6 +82,15 @@ pub(crate) struct GroupPart {
 pub(crate) type ValueDigests = [u16; 9];
 
 impl FrozenLabels {
+    /// Whether a name from a list of variables denotes one of its columns.
+    pub fn has_variable(&self, name: &str) -> bool {
+        let header = header_key(name.rsplit('.').next().unwrap_or(name));
+        self.columns.iter().any(|column| {
+            let kind = column.fact.as_deref().and_then(Kind::from_name);
+            column.name == header || Fit::of(name, "", &column.name, kind).is_some()
+        })
+    }
+
     pub fn is_empty(&self) -> bool {
         self.members.is_empty()
     }

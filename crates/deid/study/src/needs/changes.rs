@@ -10,6 +10,7 @@ use medveil_deid_core::needs::{Needs, Precision};
 use medveil_deid_core::plan::Plan;
 use medveil_errors::{Message, message, phrase};
 use medveil_intake::request::Request;
+use medveil_recoding::register::FrozenLabels;
 
 use crate::succession::earlier::read_receipt;
 
@@ -83,20 +84,35 @@ fn changed_selection(before: &Needs, now: &Needs, has_secret_shifts: bool) -> Op
 }
 
 fn changed_precision(before: &Needs, now: &Needs) -> Option<Message> {
-    let mut names = before.listed().chain(now.listed()).map(|(name, _)| name);
-    names.find_map(|name| {
+    let (name, old, new) = changed_variables(before, now).next()?;
+    let (shown, old, new) = (name.escape_debug().to_string(), old.to_string(), new.to_string());
+    let cause = phrase!(
+        "earlier deliveries have `{shown} = {old}`, and a patient's values cannot change to \
+         `{new}`",
+        "此前的交付为 `{shown} = {old}`，患者已交付的取值不能改为 `{new}`"
+    );
+    Some(now.locate(name, changed(&cause)))
+}
+
+/// A variable that another study has among its `labels`, with another precision than is needed.
+pub(crate) fn other_label(remembered: &str, labels: &FrozenLabels, now: &Needs) -> Option<String> {
+    let before = Needs::from_toml(remembered).unwrap_or_default();
+    let (name, ..) =
+        changed_variables(&before, now).find(|(name, ..)| labels.has_variable(name))?;
+    Some(name.escape_debug().to_string())
+}
+
+/// Each variable whose precision differs, with the old and the new one.
+fn changed_variables<'a>(
+    before: &'a Needs,
+    now: &'a Needs,
+) -> impl Iterator<Item = (&'a str, &'a Precision, &'a Precision)> {
+    before.listed().chain(now.listed()).filter_map(|(name, _)| {
         let (old, new) = (precision(before, name)?, precision(now, name)?);
         // `exact` changes no value. The run only tests it.
         let is_same = old == new
             || [old, new].iter().all(|own| matches!(own, Precision::Default | Precision::Exact));
-        let (shown, old, new) = (name.escape_debug().to_string(), old.to_string(), new.to_string());
-        (!is_same).then(|| {
-            now.locate(name, changed(&phrase!(
-                "earlier deliveries have `{shown} = {old}`, and a patient's values cannot change \
-                 to `{new}`",
-                "此前的交付为 `{shown} = {old}`，患者已交付的取值不能改为 `{new}`"
-            )))
-        })
+        (!is_same).then_some((name, old, new))
     })
 }
 

@@ -192,6 +192,7 @@ impl Delivery<'_> {
 
         // Local recoding has judged its labels, by the patients of the whole study.
         let is_judged = plan.recodes_locally()
+            && !self.succession.is_borrowing()
             && (variable.holder == Holder::Patients
                 || is_recoded && column.is_some_and(Column::is_demographic));
         let extract = self.request.study.extract();

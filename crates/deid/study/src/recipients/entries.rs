@@ -3,7 +3,10 @@
 use std::path::PathBuf;
 
 use medveil_deid_core::plan::Knowledge;
+use medveil_words::Words;
 use serde::{Deserialize, Serialize};
+
+use super::Cohort;
 
 /// All that one recipient has.
 #[derive(Clone, Debug, Serialize)]
@@ -31,6 +34,9 @@ pub struct Disclosure {
     /// Whether a person has accepted that its record is lost.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_lost: bool,
+    /// The patients of the export behind exact figures, unless an earlier entry has the same.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cohort: Option<Cohort>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -55,6 +61,9 @@ pub struct Release {
     pub recodes: bool,
     /// Whether the risk covers the studies that the recipient had by then.
     pub covers_other_studies: bool,
+    /// Whether it has labels of its own, and was measured without its study's earlier deliveries.
+    #[serde(default)]
+    pub stands_alone: bool,
 }
 
 /// The answer to a query.
@@ -68,6 +77,9 @@ pub struct Answer {
     /// Who has asked for an exact answer, which a second person must approve.
     pub author: Option<String>,
     pub approved_by: Option<String>,
+    /// What its reviewer must know: overruled doubts, and cells that are hidden as differences.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cautions: Vec<Words>,
 }
 
 /// A delivery to a hosted study, on which the recipient's scripts run.
@@ -111,17 +123,23 @@ pub enum Subject {
     Moved { study: String, to: String },
     /// The recipient has destroyed all deliveries of a study.
     Destroyed { study: String },
+    /// No exact figure of the recipient covers a variable of the study's first delivery.
+    Compared { study: String },
     /// Work goes on without the disclosures whose records are lost.
     Loss,
 }
 
 impl Account {
-    /// The highest risk among the latest deliveries that the recipient holds. It is `None` without
-    /// any, or if their studies were not measured together.
+    /// The highest risk among the deliveries that the recipient holds. It is `None` without any, or
+    /// if they were not measured together.
     pub fn risk(&self) -> Option<f64> {
-        let latest = self.latest_releases();
-        let is_covered = latest.len() == 1 || latest.first()?.covers_other_studies;
-        latest.iter().map(|own| own.risk).reduce(|a, b| Some(a?.max(b?)))?.filter(|_| is_covered)
+        let held = self.disclosures.iter().filter(|entry| !entry.is_destroyed);
+        let (held, latest) = (held.filter_map(Disclosure::release), self.latest_releases());
+        let has_others = |last: &Release| held.clone().filter(|own| own.study == last.study).nth(1);
+        let is_covered = (latest.len() == 1 || latest.first()?.covers_other_studies)
+            && latest.iter().all(|last| last.risk.is_some())
+            && latest.iter().all(|last| !last.stands_alone || has_others(last).is_none());
+        held.filter_map(|own| own.risk).reduce(f64::max).filter(|_| is_covered)
     }
 
     /// The latest delivery of each study that it holds, from the newest.
@@ -139,7 +157,7 @@ impl Account {
 
 impl Disclosure {
     pub fn new(recipient: Option<String>, time: String, id: String, kind: Kind) -> Disclosure {
-        Disclosure { recipient, time, id, kind, is_destroyed: false, is_lost: false }
+        Disclosure { recipient, time, id, kind, is_destroyed: false, is_lost: false, cohort: None }
     }
 
     pub fn release(&self) -> Option<&Release> {

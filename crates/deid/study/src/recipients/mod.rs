@@ -12,12 +12,14 @@
 //!
 //! | module | job |
 //! |---|---|
+//! | `cohorts` | compares a first delivery with the patients behind exact figures |
 //! | `entries` | disclosures, and what people have stated about recipients |
 //! | `file` | stores the accounts |
 //! | `names` | tells the same name from a similar one |
 //! | `page` | shows the accounts to the steward and the committee |
 //! | `witness` | keeps their length outside their folder, to notice a loss |
 
+mod cohorts;
 mod entries;
 mod file;
 mod names;
@@ -32,6 +34,7 @@ use medveil_errors::{Message, message};
 use medveil_intake::error::DatasetError;
 use medveil_recoding::register::Roll;
 
+pub use self::cohorts::Cohort;
 pub use self::entries::{
     Account, Answer, Disclosure, Hosted, Kind, Outputs, Release, Statement, Subject,
 };
@@ -89,9 +92,10 @@ impl Accounts {
                         .is_none_or(|first| names.iter().any(|own| is_same(own, first)))
                     && account.names.is_empty() == names.is_empty()
             };
+            let entry = Disclosure { cohort: None, ..entry.clone() };
             match accounts.iter_mut().find(|account| is_own(account)) {
-                Some(account) => account.disclosures.push(entry.clone()),
-                None => accounts.push(Account { names, study, disclosures: vec![entry.clone()] }),
+                Some(account) => account.disclosures.push(entry),
+                None => accounts.push(Account { names, study, disclosures: vec![entry] }),
             }
         }
         accounts
@@ -179,12 +183,12 @@ impl Accounts {
         Err(message!(
             "study.record",
             "{folder} lacks {missing} of the releases and answers that this key has made, so it is \
-             lost, outdated or was not copied with the key; restore its latest state, name a \
-             study's missing deliveries with --earlier, or as a last resort run `medveil \
-             recipients --accept-loss`",
+             lost, outdated or was not copied with the key; restore its latest state. If that is \
+             gone, run `medveil recipients --accept-loss`, and then name each study's deliveries \
+             with --earlier",
             "{folder} 中缺少该密钥的 {missing} 次发布或答复，可能已丢失、已过时或未随密钥一同复制；\
-             请恢复其最新状态，或用 --earlier 指定研究缺失的历次交付；\
-             实在无法恢复时，可运行 `medveil recipients --accept-loss`"
+             请恢复其最新状态。实在无法恢复时，请先运行 `medveil recipients --accept-loss`，\
+             再用 --earlier 指定每项研究的历次交付"
         ))
     }
 
@@ -245,7 +249,10 @@ impl Accounts {
     }
 
     /// Adds a disclosure, unless the recipient has it already.
-    pub fn add(&mut self, entry: Disclosure) {
+    pub fn add(&mut self, mut entry: Disclosure) {
+        // Most answers are about the same export, whose cohort is then stored once.
+        let recipient = entry.recipient.as_deref();
+        entry.cohort.take_if(|new| self.of(recipient).any(|own| own.cohort.as_ref() == Some(new)));
         if let Some(Release { study, .. }) = entry.release() {
             let is_open = |own: &&mut Disclosure| own.recipient.is_none() && own.is_of(study);
             for unnamed in self.contents.disclosures.iter_mut().filter(is_open) {
@@ -287,9 +294,20 @@ impl Accounts {
             ));
         }
         match &statement.subject {
-            Subject::Same { .. } | Subject::Different { .. } => {}
+            Subject::Different { names: [one, other] }
+                if self.names(one).iter().any(|name| is_same(name, other)) =>
+            {
+                return Err(message!(
+                    "study.recipient",
+                    "these names are one recipient already; `--move` gives a study to another",
+                    "这两个名称已属同一接收方；如需将某项研究改记到其他接收方，请用 `--move`"
+                ));
+            }
+            Subject::Different { .. } | Subject::Compared { .. } => {}
+            Subject::Same { names } => self.join(names.each_ref().map(String::as_str)),
             Subject::Moved { study, to } => {
                 self.change_study(study, |entry| entry.recipient = Some(to.clone()));
+                self.join([to, to]);
             }
             Subject::Destroyed { study } => {
                 self.change_study(study, |entry| entry.is_destroyed = true)
@@ -365,6 +383,19 @@ impl Accounts {
             }
             _ => false,
         })
+    }
+
+    /// Notes that the studies of two names come together, although they were measured apart.
+    fn join(&mut self, names: [&str; 2]) {
+        let names = names.map(|name| self.names(name)).concat();
+        for entry in &mut self.contents.disclosures {
+            let is_own = |name: &String| names.iter().any(|own| is_same(own, name));
+            if let Kind::Release(release) = &mut entry.kind
+                && entry.recipient.as_ref().is_some_and(is_own)
+            {
+                release.covers_other_studies = false;
+            }
+        }
     }
 
     fn change_study(&mut self, study: &str, change: impl Fn(&mut Disclosure)) {

@@ -26,7 +26,7 @@ impl Accounts {
             @if let Err(loss) = self.check_complete() {
                 p .note role="alert" { strong { (show(&loss.into())) } }
             }
-            @if accounts.is_empty() {
+            @if accounts.is_empty() && self.statements().is_empty() && self.missing() == 0 {
                 p { (say("Nothing has left under this key.", "该密钥下尚无任何发布或答复。")) }
             }
             @for account in &accounts { (account.to_html()) }
@@ -152,7 +152,7 @@ impl Disclosure {
             Kind::Hosted(_) => words("only its scripts read them", "仅供其脚本读取"),
             Kind::Outputs(Outputs { approved_by, .. }) => words(
                 format!("exact, approved by {}", approved_by.join(" and ")),
-                format!("精确，{}已批准", approved_by.join("、")),
+                format!("精确，{} 已批准", approved_by.join("、")),
             ),
         }
     }
@@ -173,6 +173,10 @@ impl Statement {
             Subject::Destroyed { study } => {
                 words!("the study {study} is destroyed", "研究 {study} 的数据已销毁")
             }
+            Subject::Compared { study } => words!(
+                "no exact figure covers a variable of the study {study}",
+                "已有的精确数字均不涉及研究 {study} 的变量"
+            ),
             Subject::Loss => words("work goes on without lost records", "在记录丢失的情况下继续"),
         };
         let (time, by) = (&self.time, &self.by);

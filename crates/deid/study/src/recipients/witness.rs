@@ -90,7 +90,9 @@ fn mark_key(key_file: &Path, count: u64) -> io::Result<()> {
 
 fn state_file(key_file: &Path, key: &MasterKey, id: &str) -> Option<PathBuf> {
     let name = Sha256::new().chain_update(key.commitment()).chain_update(id);
-    let name = name.chain_update(key_file.as_os_str().as_encoded_bytes()).finalize();
+    // A backup of a marked key shares its count, wherever it is restored.
+    let place = if id.is_empty() { key_file.as_os_str().as_encoded_bytes() } else { &[] };
+    let name = name.chain_update(place).finalize();
     Some(paths::state_folder()?.join("disclosures").join(hex(&name[..16])))
 }
 

@@ -88,7 +88,7 @@ impl RecordUpdate {
                 &self.study,
                 self.recipient.clone(),
                 &last.delivery,
-                self.covers_other_studies,
+                (self.covers_other_studies, !self.earlier.is_empty()),
             );
             match self.after.as_ref().filter(|_| is_next && self.replaces) {
                 Some(replaced) => stored.replace(replaced, entry),

@@ -24,18 +24,22 @@ pub(crate) fn deliveries(accounts: &Accounts, key: &MasterKey) -> Vec<Disclosure
         let Some((_, record)) = read(accounts, key, &study) else { continue };
         let left = record.history.entries.iter().filter(|entry| !entry.delivery.draft);
         let recipient = &record.history.recipient;
-        all.extend(left.map(|entry| disclosure(&study, recipient.clone(), &entry.delivery, false)));
+        all.extend(
+            left.map(|entry| {
+                disclosure(&study, recipient.clone(), &entry.delivery, (false, false))
+            }),
+        );
     }
     all.sort_by(|one, other| one.time.cmp(&other.time));
     all
 }
 
-/// The entry of the accounts for a delivery.
+/// The entry of the accounts for a delivery. `has_earlier` says that `--earlier` was given.
 pub(super) fn disclosure(
     study: &str,
     recipient: Option<String>,
     delivery: &Delivery,
-    covers_other_studies: bool,
+    (covers_other_studies, has_earlier): (bool, bool),
 ) -> Disclosure {
     let release = Release {
         study: study.to_owned(),
@@ -45,6 +49,8 @@ pub(super) fn disclosure(
         knows: delivery.knows,
         recodes: delivery.counts.is_some_and(|counts| counts.labels != Labels::NotRecoded),
         covers_other_studies,
+        stands_alone: !has_earlier
+            && delivery.counts.is_some_and(|own| own.labels == Labels::Afresh),
     };
     Disclosure::new(
         recipient,

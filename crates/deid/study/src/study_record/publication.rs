@@ -8,6 +8,7 @@ use medveil_intake::request::{Request, RunOutcome};
 use medveil_intake::side_file::SideFile;
 use medveil_intake::stage::Stage;
 use medveil_recoding::LocalRecoding;
+use medveil_recoding::register::Register;
 use medveil_report::Warning;
 use serde_json::json;
 
@@ -55,6 +56,7 @@ impl StudyRecord {
         if let Some(mut accounts) = self.accounts.clone().filter(|_| !entry.delivery.draft) {
             let entered = addition.enter(&mut accounts, &self.record);
             let entered = entered.and_then(|()| self.check_labels(&accounts, entry, request));
+            let entered = entered.and_then(|()| check_cohort(&accounts, outcome, request));
             entered.map_err(|reason| crate::succession::stop(request, reason))?;
         }
         let is_frozen = outcome.delivery_counts().is_some_and(|own| own.labels == Labels::Frozen);
@@ -202,6 +204,19 @@ impl StudyRecord {
             replaces: self.start.replaces,
         }
     }
+}
+
+fn check_cohort(
+    accounts: &Accounts,
+    outcome: &RunOutcome,
+    request: &Request<'_>,
+) -> Result<(), Message> {
+    let Some(recipient) = request.study.handover().recipient else { return Ok(()) };
+    accounts.check_cohort((request.study.id(), &recipient), || {
+        let sealed = outcome.delivered.as_ref().map(|own| &own.register);
+        let register = sealed.and_then(|sealed| sealed.open::<Register>(request.study));
+        register.map(|register| register.roll.patients().collect()).unwrap_or_default()
+    })
 }
 
 fn warn(outcome: &mut RunOutcome, code: &'static str, messages: Vec<Message>) {

@@ -431,6 +431,11 @@ impl Succession {
         self.before.deliveries.max(self.others.is_borrowing().into())
     }
 
+    /// Whether a first delivery has the labels of another study, which no search has judged.
+    pub(crate) fn is_borrowing(&self) -> bool {
+        self.others.is_borrowing()
+    }
+
     /// The number of patients whom the recipient already has.
     pub(crate) fn delivered_patients(&self) -> u64 {
         self.before.roll.patients().count() as u64
@@ -514,8 +519,9 @@ pub fn recodes(plan: &Plan) -> bool {
     plan.privacy.as_ref().is_some_and(|privacy| privacy.asks() && privacy.searches())
 }
 
+/// Whether the runs under a study's id belong together. All that goes to a named recipient does.
 pub(crate) fn is_named(request: &Request<'_>) -> bool {
-    request.study.id() != request.plan.head.name
+    request.study.id() != request.plan.head.name || request.study.handover().recipient.is_some()
 }
 
 /// Whether the run only prepares a delivery, as the desk's runs do. Its warnings name no commands.

@@ -24,6 +24,7 @@ use medveil_recoding::{Labelling, LocalRecoding, Observations};
 use medveil_treatment::labels::ONE_MAY_WAIT_IN;
 
 use super::{Succession, stop};
+use crate::needs::changes;
 
 /// What a run knows of the recipient's other studies.
 #[derive(Default)]
@@ -101,7 +102,9 @@ impl OtherStudies {
                 continue;
             }
             let is_continued = |labels: &FrozenLabels| {
-                !register.has_other_labels && labels.continues(&register.labels)
+                // A study without demographics cuts across no labels.
+                labels.is_empty()
+                    || !register.has_other_labels && labels.continues(&register.labels)
             };
             if labels.is_some_and(is_continued) {
                 continue;
@@ -111,8 +114,9 @@ impl OtherStudies {
                     name,
                     &phrase!(
                         "the two cannot give them the same labels, as with different plans, the \
-                     GB/T plans or Spark",
-                        "两项研究无法使用相同的标签（如方案不同、使用 GB/T 方案或 Spark）"
+                         GB/T plans, Spark, or patients from several of its studies",
+                        "两项研究无法使用相同的标签（如方案不同、使用 GB/T 方案或 Spark，\
+                         或患者来自该接收方的多项研究）"
                     ),
                 ));
             }
@@ -184,7 +188,7 @@ impl Succession {
             let is_same_cohort = 10 * kept >= 9 * held.patients().count();
             if self.others.is_first && !self.others.is_borrowing() {
                 let exposed = if is_same_cohort { 0 } else { labels.exposed_among(returning) };
-                self.others.obstacle = first_obstacle(other, k, exposed);
+                self.others.obstacle = first_obstacle(other, request.plan, k, exposed);
                 self.others.source = Some(other.name.clone());
                 self.borrow(&mut other.register);
             } else if !self.others.is_first {
@@ -250,13 +254,16 @@ fn patients(tables: &[Observations]) -> Result<Vec<PatientKey>, TableError> {
 }
 
 /// Why a first delivery with classes of `k` cannot use another study's labels.
-fn first_obstacle(other: &Other, k: u64, exposed: u64) -> Option<Message> {
-    let frozen = other.register.labels.class_size;
+fn first_obstacle(other: &Other, plan: &Plan, k: u64, exposed: u64) -> Option<Message> {
+    let Register { labels, memory, .. } = &other.register;
+    let frozen = labels.class_size;
     let cause = if k > frozen {
         phrase!(
             "its labels are frozen for k = {frozen}, and this plan asks for k = {k}",
             "其标签已按 k = {frozen} 固定，而本方案要求 k = {k}"
         )
+    } else if let Some(name) = changes::other_label(&memory.needs, labels, &plan.needs()) {
+        phrase!("its labels have `{name}` with another precision", "其标签中 `{name}` 的精度不同")
     } else if exposed > 0 {
         phrase!(
             "together, the two would leave {exposed} of them in classes below {frozen}",

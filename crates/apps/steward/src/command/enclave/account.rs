@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use medveil_deid_core::refusers::patient_key;
 use medveil_enclave::{Holdings, Recipient, ReleasedRun, Study};
 use medveil_errors::{Coded, message};
 use medveil_jobs::Told;
 use medveil_run::recipients::{Accounts, Disclosure, Hosted, Kind, Outputs, is_same};
+use medveil_words::words;
 
 use super::args::LoadArgs;
 use crate::command::{now, read_key, recipients};
@@ -26,7 +28,15 @@ pub(super) fn name_recipient(study: &Study, args: &LoadArgs) -> Result<(), Failu
             "本研究的结果交付给 `{before}`；请为其他接收方另建研究"
         )));
     }
-    let accounts = recipients::open(key_file, &read_key(key_file)?)?;
+    recipients::check_named(Some(&name))?;
+    let (accounts, id) = (recipients::open(key_file, &read_key(key_file)?)?, identity(study)?);
+    if study.is_entered()? && !accounts.of(Some(&name)).any(|entry| entry.id.starts_with(&id)) {
+        return Err(Failure::refusal(message!(
+            "study.recipient",
+            "the study is in an account beside another key; name that key",
+            "本研究已登记在另一密钥的台账中；请指定该密钥"
+        )));
+    }
     accounts.check_name(&name).map_err(Failure::refusal)?;
     accounts.check_answers(Some(&name)).map_err(Failure::refusal)?;
     Ok(study.set_recipient(Recipient { name, key_file: absolute(key_file)? })?)
@@ -37,6 +47,16 @@ pub(super) fn enter_delivery(study: &Study, folder: &Path) -> Result<(), Failure
     let Some(Recipient { name, key_file }) = study.recipient()? else { return Ok(()) };
     if study.delivery()?.is_none() {
         return Ok(());
+    }
+    if !key_file.exists() {
+        return Err(Failure::invalid(message!(
+            "study.record",
+            "the recipient's account was beside {}, which is gone, so no output can be approved; \
+             run `medveil enclave load` with --recipient-name and the key's new place",
+            "接收方台账所在的密钥 {} 已不存在，因此无法批准任何结果；\
+             请运行 `medveil enclave load`，并指定 --recipient-name 和密钥的新位置",
+            key_file.display()
+        )));
     }
     let key = read_key(&key_file)?;
     let folders = recipients::open(&key_file, &key)?.answer_folders(Some(&name));
@@ -55,10 +75,12 @@ pub(super) fn enter_delivery(study: &Study, folder: &Path) -> Result<(), Failure
     )
     .map_err(Failure::invalid)?;
 
+    let cohort = Some(accounts.cohort(patients.iter().map(|number| patient_key(number))));
     let (folder, patients) = (absolute(folder)?, patients.len() as u64);
     let hosted = Hosted { study: study.overview()?.name, folder, number, patients };
     let mut entries = outputs(study, &name)?;
-    entries.push(Disclosure::new(Some(name.clone()), now(), entry, Kind::Hosted(hosted)));
+    let entry = Disclosure::new(Some(name.clone()), now(), entry, Kind::Hosted(hosted));
+    entries.push(Disclosure { cohort, ..entry });
     accounts.add_all(entries)?;
 
     let elsewhere = accounts.of(Some(&name)).filter(|entry| !entry.id.starts_with(&id));
@@ -68,18 +90,25 @@ pub(super) fn enter_delivery(study: &Study, folder: &Path) -> Result<(), Failure
 
 /// Enters the outputs that have left the hosted studies since they were last looked at.
 pub fn enter_outputs(accounts: &mut Accounts, console: &Console) -> Result<(), Failure> {
-    let mut folders = BTreeMap::new();
-    for entry in accounts.all().iter().flat_map(|account| &account.disclosures) {
-        folders.extend(entry.hosted().map(|own| own.folder.clone()).zip(entry.recipient.clone()));
+    // A study that has moved is found where its latest delivery was loaded.
+    let mut studies = BTreeMap::new();
+    for entry in accounts.all().into_iter().flat_map(|account| account.disclosures) {
+        let study = entry.id.split_once('_').map(|(study, _)| study.to_owned());
+        let folder = entry.hosted().map(|own| own.folder.clone());
+        studies.extend(study.zip(folder.zip(entry.recipient)));
     }
     let mut entries = Vec::new();
-    for (folder, name) in folders {
+    for (folder, name) in studies.into_values() {
         match Study::open(&folder).map_err(Failure::from).and_then(|own| outputs(&own, &name)) {
             Ok(found) => entries.extend(found),
             // Its patients are in the account already, so nothing is judged without them.
-            Err(error) => {
-                let label = console.text("later outputs are not listed: ", "此后的结果未能列出：");
-                console.warn(format_args!("{label}{error}"));
+            Err(_) => {
+                let folder = folder.display();
+                let warning = words!(
+                    "cannot read the hosted study {folder}, so its latest outputs may be missing",
+                    "无法读取托管研究 {folder}，其最近放行的结果可能未列出"
+                );
+                console.warn(warning.in_language(console.language()));
             }
         }
     }

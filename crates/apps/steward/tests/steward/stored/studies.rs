@@ -28,6 +28,14 @@ fn studies_of_0_4_go_on_under_own_and_image_plans() {
 }
 
 #[test]
+fn the_account_begins_with_the_deliveries_of_a_stored_study() {
+    let home = stored("f0dc6228");
+    let said = home.ok(&["recipients", "--key", "withdrawal/key", "--json"]).json();
+    let [account] = &said["recipients"].as_array().unwrap()[..] else { panic!("{said}") };
+    assert_eq!(account["has"][0]["release"]["number"], 1);
+}
+
+#[test]
 fn studies_of_p3_go_on() {
     continue_studies("65757388", &["hipaa", "gbt", "cohort", "-own", "-noise", "dicom", "imaging"]);
 }
