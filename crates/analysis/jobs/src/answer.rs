@@ -119,7 +119,7 @@ impl Answer {
         told: &Told,
     ) -> Result<Answer, JobError> {
         query.check()?;
-        Answer::from_analyses(query, records.prepare_all(query, key)?, key, rules, told)
+        Answer::from_analyses(query, &records.prepare_all(query, key)?, key, rules, told)
     }
 
     /// Like [`for_query`](Answer::for_query), unless the recipient has had an answer to this very
@@ -136,18 +136,32 @@ impl Answer {
     ) -> Result<Reply, JobError> {
         query.check()?;
         let analyses = records.prepare_all(query, key)?;
-        let tables = analyses.iter().map(Prepared::selecting);
-        let basis = Basis::new(query, tables, (rules, key), (&[], &told.review.released))?;
-        if let Some(output) = told.repeat(query, &basis)? {
+        let recall = || -> Result<_, JobError> {
+            let tables = analyses.iter().map(Prepared::selecting);
+            let basis = Basis::new(query, tables, (rules, key), (&[], &told.review.released))?;
+            Ok((told.recall(&basis)?, basis))
+        };
+
+        // Most queries are new, so the answer is made while the earlier ones are searched.
+        let (recalled, mut answer) = std::thread::scope(|scope| {
+            let recalled = scope.spawn(recall);
+            let answer = Answer::from_analyses(query, &analyses, key, rules, told);
+            (recalled.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), answer)
+        });
+        let ((found, output), basis) = recalled?;
+        if let Some(output) = output.filter(|_| found.repeats(query, rules, 1)) {
             return Ok(Reply::Repeated(Box::new(output)));
         }
-        let answer = Answer::from_analyses(query, analyses, key, rules, told)?;
-        Ok(Reply::New(Box::new(Answer { basis: Some(basis), ..answer })))
+        if found.has_doubts() {
+            found.raise(&mut told.review)?;
+            answer = Answer::from_analyses(query, &analyses, key, rules, told);
+        }
+        Ok(Reply::New(Box::new(Answer { basis: Some(basis), ..answer? })))
     }
 
     fn from_analyses(
         query: &Query,
-        analyses: Vec<Prepared>,
+        analyses: &[Prepared],
         key: &Prf,
         rules: Rules,
         told: &Told,
@@ -155,8 +169,8 @@ impl Answer {
         let answer = |own: &Prepared, told: &Told| {
             Answer::from_prepared(&own.query, &own.tables, &own.preparation, key, rules, told)
         };
-        let mut analyses = analyses.into_iter();
-        let mut whole = answer(&analyses.next().expect("a query has an analysis"), told)?;
+        let mut analyses = analyses.iter();
+        let mut whole = answer(analyses.next().expect("a query has an analysis"), told)?;
         if query.analysis.is_empty() {
             return Ok(whole);
         }
@@ -164,14 +178,14 @@ impl Answer {
         let mut told = told.clone();
         told.remember(&whole.people);
         for analysis in analyses {
-            let outcome = match answer(&analysis, &told) {
+            let outcome = match answer(analysis, &told) {
                 Ok(answer) => {
                     told.remember(&answer.people);
                     Ok(answer)
                 }
                 Err(error) => Err(study::refusal(error)?),
             };
-            whole.add_analysis(analysis.query.question, outcome);
+            whole.add_analysis(analysis.query.question.clone(), outcome);
         }
         Ok(Answer { question: hex::encode(query.digest()), ..whole })
     }

@@ -277,6 +277,10 @@ impl Recollection {
         is_same && self.length > 0 && seed.patients(self.changed as u32 as u64, rules).is_none()
     }
 
+    pub(crate) fn has_doubts(&self) -> bool {
+        self.is_lost != 0 || self.is_near != 0
+    }
+
     /// Raises the doubts about a new answer.
     pub(crate) fn raise(&self, review: &mut Review) -> Result<(), JobError> {
         review.raise(Doubt::Lost, self.is_lost != 0)?;
@@ -285,17 +289,9 @@ impl Recollection {
 }
 
 impl Told {
-    /// The stored answer, if it is given again. Otherwise the doubts about a new one are raised.
-    pub(crate) fn repeat(
-        &mut self,
-        query: &Query,
-        basis: &Basis,
-    ) -> Result<Option<Output>, JobError> {
-        let (found, output) = basis.recall((&self.folder, &self.others), "")?;
-        if found.repeats(query, basis.rules, 1) {
-            return Ok(output);
-        }
-        found.raise(&mut self.review).map(|()| None)
+    /// What the record has of an earlier answer with this basis.
+    pub(crate) fn recall(&self, basis: &Basis) -> Result<(Recollection, Option<Output>), JobError> {
+        basis.recall((&self.folder, &self.others), "")
     }
 }
 

@@ -105,13 +105,18 @@ fn at_once(
     let cancelled = interruptible();
     let bar = console.progress(total_size(&args.data));
     let progress = |bytes| bar.inc(bytes);
-    let records = query.read(&args.data, &job(&args.run, &cancelled, &progress));
-    bar.finish_and_clear();
-    let records = records.map_err(failed)?;
+    let (folder, others) = recipient.folders(None)?;
 
-    let released = recipient.meet(args, &records)?;
-    let ((folder, others), key) = (recipient.folders(None)?, &recipient.key);
-    let told = Told::read_with(&folder, &others, key).map_err(failed)?;
+    // A long account takes about as long to read as a large table.
+    let (records, told) = std::thread::scope(|scope| {
+        let told = scope.spawn(|| Told::read_with(&folder, &others, &recipient.key));
+        let records = query.read(&args.data, &job(&args.run, &cancelled, &progress));
+        (records, told.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    });
+    bar.finish_and_clear();
+    let (records, told) = (records.map_err(failed)?, told.map_err(failed)?);
+
+    let (released, key) = (recipient.meet(args, &records)?, &recipient.key);
     let mut told =
         told.releasing(&args.release).with_released(released.iter().map(String::as_str), key);
     let reply = Answer::or_earlier(query, records, key, args.applied(), &mut told);
