@@ -135,3 +135,4 @@ pub use medveil_study::recall_file;
 pub use medveil_study::recipients;
 pub use medveil_study::registered::{import_delivery, note_registration};
 pub use medveil_study::study_record::{Delivery, StudyHistory, deliver_trial, trial_delivery};
+pub use medveil_study::succession::recodes;

@@ -214,6 +214,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             false => (0, 0),
             true => self.differences(request, version, dataset, grant, &mut members)?,
         };
+        self.check_exact_answers((id, version), dataset, grant, &members)?;
         let found = members.len() as u64;
         if found < least {
             return Err(Reason::CohortSmall { patients: found, least }.into());
@@ -284,8 +285,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok((added, 0))
     }
 
-    /// Whether the differences found at the selection still hold for the releases that the
-    /// recipient has now.
+    /// Whether the differences found at the selection still hold for the releases and answers that
+    /// the recipient has now.
     pub(crate) fn differences_hold(
         &self,
         id: ReleaseId,
@@ -299,7 +300,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let mut members = self.store.members(id, version)?;
         let count = members.len();
-        match self.differences(progress.request, version, progress.dataset, grant, &mut members) {
+        let Progress { request, dataset, .. } = *progress;
+        let compared = self.check_exact_answers((id, version), dataset, grant, &members);
+        match compared
+            .and_then(|()| self.differences(request, version, dataset, grant, &mut members))
+        {
             Ok(found) => Ok(found == (cohort.added, cohort.removed) && members.len() == count),
             Err(JobError::Reason(_)) => Ok(false),
             Err(stop) => Err(stop),

@@ -185,6 +185,13 @@ const FAILED: &[(&str, Text)] = &[
         ),
     ),
     (
+        "custodian.exact_answer",
+        Text::new(
+            "the cohort differs by only a few patients from an exact answer to the recipient",
+            "队列与该接收方已获得的某项精确答复仅相差少数患者",
+        ),
+    ),
+    (
         "custodian.empty",
         Text::new(
             "the granted classes and the plan leave no records",

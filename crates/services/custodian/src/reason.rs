@@ -108,6 +108,9 @@ pub enum Reason {
         "together with another project of the recipient, the release would single out patients"
     )]
     OtherProject,
+    /// The recipient could subtract the records from an exact answer.
+    #[error("the cohort differs by only a few patients from an exact answer to the recipient")]
+    ExactAnswer,
     /// No record remains.
     #[error("the plan leaves no record")]
     Empty,
@@ -188,6 +191,7 @@ impl Reason {
             Reason::CohortSmall { .. } => "custodian.cohort_small",
             Reason::Differencing { .. } => "custodian.differencing",
             Reason::OtherProject => "custodian.other_project",
+            Reason::ExactAnswer => "custodian.exact_answer",
             Reason::Empty => "custodian.empty",
             Reason::Risk { .. } => "custodian.risk",
             Reason::Epsilon { .. } => "custodian.epsilon",

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::hosting::{Hosting, RunCounts};
 use medveil_ledger::state::job::{Job, JobEnd};
@@ -17,6 +16,7 @@ use medveil_protocol::{Disclosed, Disclosure, RecipientAccount, build};
 
 use crate::custodian::Custodian;
 use crate::error::CustodianError;
+use crate::joint::is_exact;
 use crate::ledger::{Reader, at, latest};
 use crate::preview::{ReadOnly, read_only};
 use crate::settings::Settings;
@@ -71,9 +71,8 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
             }
             // A later revision of the contract may have other rules.
             let terms = at::<Contract>(ledger, contract, job.height)?.map(|own| own.value.terms);
-            let plan = terms.and_then(|terms| AnswerPlan::parse(terms.plan));
-            let has_noise = matches!(plan, Some(AnswerPlan::CellKey(_))) || request.ask.epsilon > 0;
-            let content = Disclosed::Answer { is_exact: !has_noise };
+            let is_exact = terms.map_or(Ok(true), |terms| is_exact(ledger, id, terms.plan))?;
+            let content = Disclosed::Answer { is_exact };
             return Ok(Some(Entry { height: job.height, request: id, content }));
         }
 

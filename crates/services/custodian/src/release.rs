@@ -339,6 +339,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         (grant, plan): (&Grant, &Plan),
     ) -> Result<Trial, JobError> {
         let Target { id, version, ref members, ref folder, selection, is_preview, .. } = *target;
+        let held = self.held_labels(target, progress, (grant, plan))?;
+        if is_preview {
+            self.check_exact_answers((id, version), progress.dataset, grant, members)?;
+        }
         let source = (progress.dataset, cohort.dataset_version);
         let (settings, _) = self.dataset(progress.dataset)?;
         let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
@@ -385,7 +389,6 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
         let codes = plan.links().then(link).transpose()?;
         let purpose = Purpose { codes: codes.as_ref(), ..purpose };
-        let held = self.held_labels(target, progress, (grant, plan))?;
         let made = run(&dataset, &patients, &purpose, identifiers, held, folder, &self.settings);
         let mut made = made.map_err(|stop| match is_preview {
             true => stop.into(),
@@ -401,14 +404,14 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The labels that a run must keep. A trial has only those of other projects.
     fn held_labels(
         &self,
-        &Target { id, version, is_preview, .. }: &Target<'_>,
+        target: &Target<'_>,
         progress: &Progress,
         (grant, plan): (&Grant, &Plan),
     ) -> Result<Held, JobError> {
-        let Some(k) = LocalRecoding::frozen_class_size(plan) else { return Ok(Held::default()) };
-        let mut held = self.other_projects((id, version), progress, grant)?;
-        if !is_preview {
-            held.register = Some(self.register_before(version, progress, (plan, k))?);
+        let mut held = self.other_projects(target, progress, (grant, plan))?;
+        let Some(k) = LocalRecoding::frozen_class_size(plan) else { return Ok(held) };
+        if !target.is_preview {
+            held.register = Some(self.register_before(target.version, progress, (plan, k))?);
         } else if held.is_first && !held.others.is_empty() {
             held.register = Some(Sealed::default());
         }

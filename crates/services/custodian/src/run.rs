@@ -117,7 +117,7 @@ pub(crate) struct Held {
     pub(crate) register: Option<Sealed>,
     /// Its other projects, the one with the latest delivery first.
     pub(crate) others: Vec<OtherStudy>,
-    /// Whether each of those projects has frozen labels, and so is among `others`.
+    /// Whether each project that shares patients with this one is among `others`.
     pub(crate) is_complete: bool,
     pub(crate) is_first: bool,
 }
@@ -175,7 +175,7 @@ pub(crate) fn run(
         tempfile::Builder::new().prefix("run-").tempdir_in(&settings.folder).map_err(failed)?;
     let Input { settled, given, facts } =
         write_input(dataset, patients, purpose, work.path(), settings)?;
-    let knows_all_projects = held.is_complete;
+    let (knows_all_projects, stands_alone) = (held.is_complete, held.others.is_empty());
     let facts = Facts { identifiers: identifiers.clone(), held, ..facts };
     let unmet = facts.unmet.clone();
     let (released, Findings { measurement, register, covers_other_studies }) =
@@ -207,7 +207,7 @@ pub(crate) fn run(
         return Err(Reason::PlanRefused { fault }.into());
     }
     result.register = register;
-    result.covers_other_projects = knows_all_projects && covers_other_studies;
+    result.covers_other_projects = knows_all_projects && (stands_alone || covers_other_studies);
     result.patients = released_patients(dataset, patients.of, &result.private);
     Ok(result)
 }

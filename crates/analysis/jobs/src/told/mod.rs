@@ -7,7 +7,7 @@
 //! answer over several hospitals, each records its own part.
 
 mod entry;
-mod hosted;
+mod populations;
 pub(crate) mod repetition;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -161,7 +161,7 @@ impl Told {
                 return Err(fail(&path, problem));
             }
             let foreign = if entry.hospitals == told.hospitals { 0 } else { FOREIGN };
-            let hosted = if entry.question == hosted::NO_QUESTION { HOSTED } else { 0 };
+            let hosted = if entry.question == populations::NO_QUESTION { HOSTED } else { 0 };
             let marks = EARLIER | foreign | hosted | if entry.held { HELD } else { 0 };
             for (group, sketch) in entry.groups.into_iter().zip(sketches) {
                 // A group that was told many times is held once.

@@ -167,7 +167,7 @@ pub(super) fn names_somebody(text: &str) -> bool {
 
 fn a_contract_with_needed_columns_is_previewed(trial: &Trial) {
     let dir = trial.network.dir(0);
-    let preview = |need: &str| {
+    let publish = |need: &str| {
         let publish = format!(
             "contract publish --label {need} --template clinical-research --consent opt-out \
              --dataset hospital-1/tumours --plan gbt-37964-controlled --need {need} \
@@ -175,15 +175,22 @@ fn a_contract_with_needed_columns_is_previewed(trial: &Trial) {
              --committee hospital-4"
         );
         trial.ok(0, &publish.split(' ').collect::<Vec<_>>());
-        let preview =
-            format!("contract preview hospital-1/{need} --recipient hospital-3 --dir {dir} --json");
+    };
+    let preview = |need: &str, recipient: &str| {
+        let preview = format!(
+            "contract preview hospital-1/{need} --recipient {recipient} --dir {dir} --json"
+        );
         let said = trial.run(0, &preview.split(' ').collect::<Vec<_>>());
         assert!(!said.stdout.is_empty(), "{}", said.all());
         (said.code, said.json()["datasets"][0].clone())
     };
-    let (code, found) = preview("sex");
+    ["sex", "name"].into_iter().for_each(publish);
+    // It has these patients in another recoding.
+    let (code, found) = preview("sex", "hospital-3");
+    assert_eq!((code, &found["refused"]), (Some(1), &json!("custodian.other_project")), "{found}");
+    let (code, found) = preview("sex", "hospital-2");
     assert_eq!((code, &found["patients"]), (Some(0), &json!(PATIENTS)), "{found}");
-    let (code, found) = preview("name");
+    let (code, found) = preview("name", "hospital-2");
     assert_eq!((code, &found["refused"]), (Some(1), &json!("custodian.plan_refused")), "{found}");
 }
 

@@ -298,7 +298,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if it.question.noise.is_some() {
             return Ok(None);
         }
-        let (part, (key, folder)) = (it.part, self.told(it.part)?);
+        let (part, key) = (it.part, self.fingerprint_key()?);
+        let folder = self.history(part.grant.request.organisation);
         let hospitals: Vec<&str> = part.job.hospitals.keys().map(|it| it.as_str()).collect();
         let groups = GenotypedGroups::new(&folder, &key, &part.id.0, &hospitals, groups);
         let groups = groups.map_err(|error| part.leave(&error))?;

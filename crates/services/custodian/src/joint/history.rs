@@ -10,17 +10,19 @@ use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::{Digest, OrganisationId, RequestId};
 use medveil_protocol::{SmallSelections, build};
 
+use super::Part;
 use super::folder::{entries, read, write};
+use super::populations::POPULATION;
 use super::seal::random;
-use super::{Part, Stop};
 use crate::custodian::Custodian;
-use crate::error::{CustodianError, file_fault};
+use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::remove;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, at};
 use crate::vault::Vault;
 
 const TOLD: &str = "told";
+const KEY: &str = "fingerprints.key";
 
 /// A recipient's subfolder with an empty file `HEIGHT-JOB` for each selection below the minimum.
 const SMALL: &str = "small";
@@ -58,17 +60,25 @@ pub fn small_selections(custodian: &Path) -> Result<Vec<SmallSelections>, Custod
 }
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
-    /// The key of patients' fingerprints and of cell-key noise, and the recipient's folder.
-    pub(super) fn told(&self, part: &Part) -> Result<(Prf, PathBuf), Stop> {
-        // One key for all datasets, contracts and recipients: answers from two datasets are
-        // compared too, and recipients who pool their answers cannot average the noise away.
-        let path = self.settings.folder.join(TOLD).join("fingerprints.key");
-        if !path.exists() {
-            write(&path, random()?.as_ref())?;
+    /// The key of patients' fingerprints and of cell-key noise.
+    ///
+    /// One key serves all datasets, contracts and recipients: answers from two datasets are
+    /// compared too, and recipients who pool their answers cannot average the noise away.
+    pub(super) fn fingerprint_key(&self) -> Result<Prf, CustodianError> {
+        if let Some(key) = self.stored_fingerprint_key()? {
+            return Ok(key);
         }
-        let key = read(&path)?.unwrap_or_default();
-        let key = key.as_slice().try_into().map_err(|_| Stop::Leave(JobFault::Source))?;
-        Ok((Prf::new(Suite::International, key), self.history(part.grant.request.organisation)))
+        let key = random()?;
+        write(&self.settings.folder.join(TOLD).join(KEY), key.as_ref())?;
+        Ok(Prf::new(Suite::International, &key))
+    }
+
+    /// That key, unless no query has needed it yet.
+    pub(super) fn stored_fingerprint_key(&self) -> Result<Option<Prf>, CustodianError> {
+        let path = self.settings.folder.join(TOLD).join(KEY);
+        let Some(key) = read(&path)? else { return Ok(None) };
+        let key = key.as_slice().try_into().map_err(std::io::Error::other);
+        Ok(Some(Prf::new(Suite::International, key.map_err(file_fault(&path))?)))
     }
 
     /// Whether a job repeats earlier answers, and holds exact ones. That changes its rounds, so it
@@ -89,7 +99,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Notes that an attempt only repeats an answer, so that it needs no entry.
     pub(super) fn note_repetition(&self, part: &Part) -> Result<(), CustodianError> {
         let entry = self.entry(part.id, part.job.attempt, part.grant.request.organisation);
-        write(&entry.with_extension(SETTLED), &[])
+        write(&entry.with_extension(SETTLED), &[])?;
+        remove(&entry.with_extension(POPULATION))
     }
 
     /// The id under which an attempt is masked and recorded.
@@ -163,9 +174,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
 
         let (settled, lost) = (entry.with_extension(SETTLED), folder.join(LOST));
-        if settled.exists() || !job.hospitals.contains_key(&self.ledger.organisation()) {
+        let own = self.ledger.organisation();
+        let Some(dataset) = job.hospitals.get(&own).filter(|_| !settled.exists()) else {
             return Ok(());
-        }
+        };
         if !entry.with_extension("told").exists() {
             tracing::warn!(
                 job = %id,
@@ -173,6 +185,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 "the record of an answer is lost, so the recipient's next one is held for review"
             );
             write(&lost, &[])?;
+            match self.recover_population(&entry, (id, *dataset), &job.joined[&own]) {
+                Ok(()) => {}
+                Err(JobError::Error(error)) => return Err(error),
+                Err(JobError::Reason(reason)) => {
+                    tracing::warn!(job = %id, %reason, "cannot select an answer's patients again");
+                }
+            }
             return write(&settled, &[]);
         }
         // The reviewers of a job that was held for the loss have accepted it.
@@ -193,11 +212,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// The path of an attempt's files in the recipient's folder, without an ending.
-    fn entry(&self, id: RequestId, attempt: u32, recipient: OrganisationId) -> PathBuf {
+    pub(super) fn entry(&self, id: RequestId, attempt: u32, recipient: OrganisationId) -> PathBuf {
         self.history(recipient).join(self.attempt_id(id, attempt).to_string())
     }
 
-    fn history(&self, recipient: OrganisationId) -> PathBuf {
+    pub(super) fn history(&self, recipient: OrganisationId) -> PathBuf {
         self.settings.folder.join(TOLD).join(recipient.as_str())
     }
 }

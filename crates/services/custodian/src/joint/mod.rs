@@ -23,6 +23,7 @@
 //! | `rounds` | shares and their sum |
 //! | `review` | doubted answers, which people release or refuse |
 //! | `history` | the noise key, and what each recipient has asked and been told |
+//! | `populations` | the patients behind exact answers, with whom deliveries are compared |
 //! | `seal` | messages that only their readers can open |
 //! | `parcel` | the answer as the requester gets it |
 //! | `association`, `genotypes`, `sums` | genomic association: its steps, counts and decryption |
@@ -37,6 +38,7 @@ mod history;
 mod join;
 mod parcel;
 mod pause;
+mod populations;
 mod records;
 mod review;
 mod rounds;
@@ -68,6 +70,7 @@ pub use folder::message_file;
 pub use history::small_selections;
 pub use parcel::{Parcel, ParcelError};
 pub use pause::Pauses;
+pub(crate) use populations::is_exact;
 pub use review::held_answer;
 pub use seal::{MAX_MESSAGE, message_digest};
 pub use sums::SumRequest;

@@ -14,7 +14,7 @@ use medveil_scratch::SealedNames;
 use medveil_table::{Hints, Job as Run};
 
 use super::folder::{read, write};
-use super::{Part, Stop};
+use super::{Part, Stop, is_exact};
 use crate::classes::scope::Scope;
 use crate::custodian::Custodian;
 use crate::error::{JobError, file_fault};
@@ -57,6 +57,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.review_for_selection()?;
         let least = part.grant.obligations.min_cohort.into();
         let (version, patients) = self.write_records(part, tip, least)?;
+        if is_exact(&self.ledger, part.id, part.grant.obligations.plan)? {
+            let entry = self.entry(part.id, part.job.attempt, part.grant.request.organisation);
+            self.note_population(&entry, &patients)?;
+        }
         // The patients' part of the price is divided by this list.
         if part.grant.terms.price.fen > 0 {
             let id = self.dataset_of(part);

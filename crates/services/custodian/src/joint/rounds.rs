@@ -292,7 +292,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         seed: &[u8; 32],
     ) -> Result<Hospital, Stop> {
         let records = self.query_records(part, &query)?;
-        let ((key, told), name) = (self.told(part)?, self.ledger.organisation());
+        let (name, recipient) = (self.ledger.organisation(), part.grant.request.organisation);
+        let (key, told) = (self.fingerprint_key()?, self.history(recipient));
         let mut hospital =
             Hospital::for_query(terms, query, name.as_str(), seed, records, key, Some(told));
         if self.keeps_accounts(part)? {
@@ -301,7 +302,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 part.job.hospitals.iter().map(|(name, dataset)| format!("{name} {dataset}"));
             hospital = hospital.and_then(|own| own.recalling(&Vec::from_iter(sources), &[]));
         }
-        let (dataset, recipient) = (part.job.hospitals[&name], part.grant.request.organisation);
+        let dataset = self.dataset_of(part);
         let given = self.store.received(dataset, recipient, ReleaseId::derive(part.id, dataset))?;
         let released = given.iter().flat_map(Cohorts::patients).map(String::as_str);
         Ok(hospital.map_err(|error| part.leave(&error))?.with_released(released))

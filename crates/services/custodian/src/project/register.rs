@@ -75,7 +75,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 
     /// Whether a later version up to `last` has patients whom this one lacks. Others add no labels.
-    fn has_newcomers_since(&self, (id, version): DeliveryId, last: u64) -> Result<bool, JobError> {
+    pub(super) fn has_newcomers_since(
+        &self,
+        (id, version): DeliveryId,
+        last: u64,
+    ) -> Result<bool, JobError> {
         for later in version + 1..=last {
             if !self.store.members(id, later)?.is_subset(&self.store.members(id, version)?) {
                 return Ok(true);

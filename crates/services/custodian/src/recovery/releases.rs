@@ -18,7 +18,9 @@ use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Request, RequestStatus};
-use medveil_ledger::{ChallengeId, DatasetId, ObjectRef, OrganisationId, ReleaseId, Versioned};
+use medveil_ledger::{
+    ChallengeId, DatasetId, ObjectRef, OrganisationId, ReleaseId, RequestId, Versioned,
+};
 use rusqlite::params;
 
 use super::fetch::Pass;
@@ -176,8 +178,16 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         &self,
         posted: &Versioned<Release>,
     ) -> Result<Option<Grant>, CustodianError> {
-        let height = posted.value.figures.cohort_at;
-        let request = at::<Request>(&self.ledger, &posted.value.request, height)?;
+        self.grant_at(posted.value.request, posted.value.figures.cohort_at)
+    }
+
+    /// The grant of a request as it was at a height.
+    pub(crate) fn grant_at(
+        &self,
+        id: RequestId,
+        height: u64,
+    ) -> Result<Option<Grant>, CustodianError> {
+        let request = at::<Request>(&self.ledger, &id, height)?;
         let Some(Versioned { value: request, .. }) = request else { return Ok(None) };
         let RequestStatus::Granted(obligations) = request.status.clone() else { return Ok(None) };
         let contract = at::<Contract>(&self.ledger, &request.ask.contract, height)?;

@@ -27,6 +27,7 @@ mod decisions;
 mod dictionaries;
 mod disclosure;
 mod dropped_patients;
+mod exact_answers;
 mod exports;
 mod fhir_server;
 mod figures;

@@ -18,6 +18,7 @@ use medveil_ledger::*;
 
 use crate::challenge::{audited, caught};
 use crate::common::organisation;
+use crate::projects::write_source;
 use crate::scene::set;
 use crate::world::*;
 
@@ -69,6 +70,13 @@ fn request(world: &World, label: &str, change: impl FnOnce(&mut Ask)) -> Request
     let mut asked = ask(chain.publish(HOSPITAL, label, terms), [world.dataset]);
     change(&mut asked);
     chain.request(RESEARCHER, asked)
+}
+
+/// Replaces them by as many others. One recipient cannot have the same patients in two recodings.
+fn admit_other_patients(world: &World) {
+    let patients = (205..=408).map(|number| (number, format!("Q{number:04}")));
+    write_source(world, &medveil_synth::tumours::table(patients));
+    world.keeper().turn().unwrap();
 }
 
 fn read(world: &World, request: RequestId, version: u64, name: &str) -> String {
@@ -126,6 +134,7 @@ fn a_second_release_is_stronger_and_says_why_but_a_second_version_is_not() {
     world.keeper().turn().unwrap();
     assert_eq!(found(&world, first, 2), found(&world, first, 1));
 
+    admit_other_patients(&world);
     let second = request(&world, "second", |_| {});
     world.keeper().turn().unwrap();
     let (case, smallest) = found(&world, second, 1);
@@ -163,6 +172,7 @@ fn a_custodian_that_overlooks_a_circumstance_is_caught() {
     let world = hospital(FOLLOWING);
     request(&world, "first", |_| {});
     world.keeper().turn().unwrap();
+    admit_other_patients(&world);
     let second = request(&world, "second", |_| {});
     let hidden = Exposure::head_key(&exposure::id(organisation("hospital-3"), world.dataset));
     let lie: Lie = Rc::new(move |key, found| found.filter(|_| *key != hidden));

@@ -1,7 +1,7 @@
-//! Enters the patients of a hosted study in the history of its recipient.
+//! Compares the patients of a delivery or a hosted study with the history of its recipient.
 //!
-//! Nearly every script prints how many patients it has read. So they count as an exact figure from
-//! the moment at which they are loaded, and later answers are compared with them.
+//! Nearly every script prints how many patients it has read. So those of a hosted study count as an
+//! exact figure from the moment at which they are loaded, and later answers are compared with them.
 
 use std::path::{Path, PathBuf};
 
@@ -28,18 +28,32 @@ impl Told {
         (study, delivery): (&str, u32),
         ids: impl IntoIterator<Item = &'a str>,
     ) -> Result<(String, bool), JobError> {
-        let mut people = People::default();
-        fingerprints(ids, key).iter().for_each(|patient| people.add(*patient));
+        let people = people(ids, key);
 
         // The study itself compares its deliveries, and knows which of them have yielded outputs.
         let is_own = |name: &str| name.starts_with(study);
         let told = Told::read_at_most((folder, others), key, ("", &is_own), MOST_GROUPS)?;
-        let is_near = told.nearness("", &people, CELL_KEY.fewest).tells(CELL_KEY.fewest);
-        let is_unknown = told.check().is_err();
+        let is_near = told.is_near(&people);
 
         let name = format!("{study}_{delivery}");
         let part = Part { of: "", people: &people, joint: None };
         told.write(&name, (NO_QUESTION, ""), std::iter::once(part), None)?;
-        Ok((name, is_near || is_unknown))
+        Ok((name, is_near))
     }
+
+    /// Whether the patients with these `ids` differ by only a few from those of an exact figure.
+    pub fn has_nearly<'a>(&self, ids: impl IntoIterator<Item = &'a str>, key: &Prf) -> bool {
+        self.answers > 0 && self.is_near(&people(ids, key))
+    }
+
+    /// A record that cannot be compared may hold such a figure.
+    fn is_near(&self, people: &People) -> bool {
+        self.nearness("", people, CELL_KEY.fewest).tells(CELL_KEY.fewest) || self.check().is_err()
+    }
+}
+
+fn people<'a>(ids: impl IntoIterator<Item = &'a str>, key: &Prf) -> People {
+    let mut people = People::default();
+    fingerprints(ids, key).iter().for_each(|patient| people.add(*patient));
+    people
 }
