@@ -92,6 +92,7 @@ add_service() {
   # Under /usr/lib, journald reads only drop-ins.
   install -D -m 644 packaging/journald@medveil.conf "$units/journald@medveil.conf.d/medveil.conf"
   install -m 644 packaging/prometheus-alerts.yml "$share/medveil"
+  install -m 644 packaging/medveil.apparmor "$share/medveil"
 }
 
 write_deb() {
@@ -125,7 +126,7 @@ Installed-Size: $(du -sk "$root/usr" | cut -f1)
 Section: science
 Priority: optional
 END
-  [[ $name != medveil ]] || install -m 755 packaging/postinst "$root/DEBIAN/postinst"
+  [[ $name != medveil ]] || install -m 755 packaging/post{inst,rm} "$root/DEBIAN"
   dpkg-deb --root-owner-group -Zxz "-z$xz" --build "$root" \
     "$out/${name}_${version}_$architecture.deb" >/dev/null
 }

@@ -1,21 +1,19 @@
 //! The cells of histograms. Their bounds are fixed here, and never come from the data.
 
 use crate::histogram::Random;
-use crate::{Table, Values, dates};
+use crate::{Table, Values};
 
 /// What is counted of a value.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Cell {
-    /// A category, or a spelling of the missing value.
+    /// A category, a pseudonym that patients share, or the empty text for a missing value.
     Exact(String),
-    /// A pseudonym or a free text.
+    /// A pseudonym, a date or a free text.
     Present,
     /// A whole number of one digit, which is often a code.
     Digit(i8),
     /// A number from `EDGES[step]` to the next edge, times ten to the `exponent`.
     Range { is_negative: bool, is_whole: bool, exponent: i32, step: usize },
-    /// How a date is written.
-    Format(String),
     /// A year, or the first year of a span of years.
     Year(i32),
     /// The filled date columns of a row, earliest first.
@@ -27,17 +25,19 @@ pub(crate) enum Cell {
 impl Cell {
     pub(crate) fn of(table: &Table, column: usize, text: &str) -> Self {
         let cell = match table.columns[column].values {
-            _ if is_missing(text) => None,
-            Values::Category | Values::Removed => None,
-            Values::Pseudonym | Values::IntegerPseudonym | Values::Serial | Values::Text => {
+            _ if text.is_empty() => None,
+            Values::Category | Values::Qualifier | Values::Removed => None,
+            Values::Pseudonym | Values::IntegerPseudonym | Values::Serial => {
+                (!may_be_shared(table, column)).then_some(Self::Present)
+            }
+            Values::Text | Values::Date | Values::BirthDate | Values::DeathDate => {
                 Some(Self::Present)
             }
             Values::Year => text.parse().ok().map(|year: f64| Self::Year(year as i32 / 5 * 5)),
+            // A code such as `038.9` is no amount.
+            Values::Mixed if matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..]) => None,
             Values::Number | Values::Mixed => {
                 text.trim().parse().ok().filter(|it: &f64| it.is_finite()).map(Self::of_number)
-            }
-            Values::Date | Values::BirthDate | Values::DeathDate => {
-                dates::parse(text, table.is_month_first).map(|(_, format)| Self::Format(format))
             }
         };
         cell.unwrap_or_else(|| Self::Exact(text.to_owned()))
@@ -87,6 +87,11 @@ impl Cell {
     pub(crate) fn is_number(&self) -> bool {
         matches!(self, Self::Digit(_) | Self::Range { .. })
     }
+}
+
+/// Whether a column of pseudonyms may name something that patients share, such as their site.
+pub(crate) fn may_be_shared(table: &Table, column: usize) -> bool {
+    !table.columns[column].is_primary && table.link.column() != Some(column)
 }
 
 /// Whether a text is a usual spelling of the missing value.

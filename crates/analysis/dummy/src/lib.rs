@@ -17,9 +17,10 @@
 //! appear with probability below `DELTA / h`. Every other change is covered by the noise, at
 //! `epsilon / h`. The histograms compose, and generation reads only the profile.
 //!
-//! Ranges of numbers that are fixed in advance get noise even if they are empty. They are chosen by
+//! Ranges of numbers and years that are fixed in advance get noise even if they are empty. They are chosen by
 //! their noisy counts alone, so they cost no delta, and need fewer patients. ∎
 //!
+//! A cell may depend on the patient's rows in other tables, as the days since their index date do.
 //! This assumes a secret seed, and that a key through which rows are linked has one patient.
 
 mod cell;
@@ -32,8 +33,8 @@ mod sample;
 mod table;
 
 pub use crate::cell::is_missing;
-pub use crate::profile::Profile;
-pub use crate::table::{Column, Link, PatientFinder, Source, Table, Values};
+pub use crate::profile::{Invented, Profile};
+pub use crate::table::{Column, Format, Link, PatientFinder, Source, Table, Values};
 
 /// The fewest patients who hold any text that appears in dummy tables.
 pub const MIN_PATIENTS: u32 = 10;

@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, HashSet};
 use std::io;
 
+use chrono::NaiveDate;
 use sha2::{Digest, Sha256};
 
+use crate::dates::{self, Events};
 use crate::histogram::{Mechanism, Random};
 use crate::{Link, PatientFinder, Source, Table};
 
@@ -13,6 +15,7 @@ use crate::{Link, PatientFinder, Source, Table};
 pub(crate) struct Contribution {
     pub(crate) rows: usize,
     pub(crate) row: Vec<String>,
+    pub(crate) events: Events,
 }
 
 /// Decides for each patient alone whether they are counted. A sample of fixed size would let one
@@ -45,6 +48,35 @@ impl Sample {
         Ok(Self { salt: random.seed(), one_in: 1 + estimate / PATIENTS })
     }
 
+    /// The earliest date of each sampled patient in the last of these tables. The others lead to it.
+    pub(crate) fn index_dates(
+        &self,
+        tables: &[Table],
+        source: &dyn Source,
+    ) -> io::Result<BTreeMap<String, NaiveDate>> {
+        let mut earliest = BTreeMap::new();
+        let Some((index, before)) = tables.split_last() else { return Ok(earliest) };
+        let mut finder = PatientFinder::new(tables, |patient: &str| self.has(patient));
+        for table in before.iter().filter(|_| matches!(index.link, Link::Through(_))) {
+            table.for_each_row(source, |row| {
+                finder.find(table, row);
+                Ok(())
+            })?;
+        }
+
+        let columns = dates::event_columns(index);
+        index.for_each_row(source, |row| {
+            if let Some(patient) = finder.find(index, row)
+                && let Some(&(_, day)) = dates::events(&columns, row).first()
+            {
+                let known = earliest.entry(patient).or_insert(day);
+                *known = day.min(*known);
+            }
+            Ok(())
+        })?;
+        Ok(earliest)
+    }
+
     pub(crate) fn has(&self, patient: &str) -> bool {
         let hash = Sha256::new().chain_update(self.salt).chain_update(patient).finalize();
         usize::from(u16::from_le_bytes([hash[0], hash[1]])).is_multiple_of(self.one_in)
@@ -57,7 +89,7 @@ pub(crate) fn contributions(
     source: &dyn Source,
     finder: &mut PatientFinder<impl Fn(&str) -> bool>,
     random: &mut Random,
-) -> io::Result<Vec<Contribution>> {
+) -> io::Result<BTreeMap<String, Contribution>> {
     let mut patients = BTreeMap::<String, Contribution>::new();
     table.for_each_row(source, |row| {
         if let Some(patient) = finder.find(table, row) {
@@ -69,7 +101,11 @@ pub(crate) fn contributions(
         }
         Ok(())
     })?;
-    Ok(patients.into_values().collect())
+    let columns = dates::event_columns(table);
+    for own in patients.values_mut() {
+        own.events = dates::events(&columns, &own.row);
+    }
+    Ok(patients)
 }
 
 /// The sample has at most about so many patients.

@@ -15,8 +15,9 @@ pub struct Table {
     pub columns: Vec<Column>,
     /// In a long table, the column that names what each row measures.
     pub item: Option<usize>,
-    /// Whether `03/04/2024` is in March.
-    pub is_month_first: bool,
+    /// The zone in which its [instants](Format::Instant) are written, if they have one.
+    #[serde(default)]
+    pub time_zone: Option<String>,
 }
 
 /// How a row leads to its patient.
@@ -36,6 +37,8 @@ pub enum Link {
 pub struct Column {
     pub name: String,
     pub values: Values,
+    #[serde(default)]
+    pub format: Format,
     /// Columns with the same key join.
     pub key: Option<String>,
     /// Whether the other columns of its key refer to this one.
@@ -44,6 +47,22 @@ pub struct Column {
     pub fixed_trait: Option<String>,
     /// The dictionary's description, which may explain units and codes.
     pub label: Option<String>,
+}
+
+/// How every cell of a column is written, in the real and the dummy tables. An empty one is missing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Format {
+    #[default]
+    Text,
+    /// `-12.5`
+    Number,
+    /// `2024-03-01`
+    Date,
+    /// `2024-03-01T00:30:00`, by the hospital's clocks
+    Time,
+    /// `2024-03-01T00:30:00+08:00`
+    Instant,
 }
 
 /// What a column holds.
@@ -60,6 +79,8 @@ pub enum Values {
     Year,
     #[default]
     Category,
+    /// What the cells of another column had beside their number or date, such as `<`.
+    Qualifier,
     Text,
     Date,
     BirthDate,

@@ -47,6 +47,33 @@ pub enum EnclaveError {
     )]
     #[coded("enclave.state", "接收方台账尚未登记这批数据；请托管方重新运行 `medveil enclave load`")]
     NotEntered,
+    #[error(
+        "`{0}` no longer holds numbers or dates; correct the export, or confirm it as a category"
+    )]
+    #[coded("enclave.table", "`{_0}` 已不再是数值或日期；请更正导出的数据，或将其确认为类别")]
+    OtherType(String),
+    #[error(
+        "the dates of `{0}` do not show whether the day or the month comes first; give --date-order"
+    )]
+    #[coded("enclave.table", "无法判断 `{_0}` 中日和月的先后；请指定 --date-order")]
+    DateOrder(String),
+    #[error(
+        "the times of `{0}` have a zone, and those of `{1}` have none; give the hospital's with --time-zone"
+    )]
+    #[coded(
+        "enclave.table",
+        "`{_0}` 的时间带有时区，`{_1}` 则没有；请用 --time-zone 指定医院所在时区"
+    )]
+    TimeZones(String, String),
+    #[error("`{0}` is no time zone; use a name such as Asia/Shanghai, or an offset such as +08:00")]
+    #[coded(
+        "enclave.table",
+        "`{_0}` 不是有效的时区；请使用 Asia/Shanghai 等时区名，或 +08:00 等偏移量"
+    )]
+    UnknownZone(String),
+    #[error("run {0} is not yours, or has ended")]
+    #[coded("enclave.state", "第 {_0} 次运行不是您提交的，或已经结束")]
+    NotCancellable(u32),
     #[error("there is no run {0}")]
     #[coded("enclave.state", "没有第 {_0} 次运行")]
     NoRun(u32),

@@ -15,7 +15,10 @@ use medveil_words::Language;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::{APPROVALS, EnclaveError, Files, HostKey, Outcome, Result, Runtime, Script, report};
+use crate::{
+    APPROVALS, EnclaveError, Files, HostKey, Outcome, Result, Runtime, Script, figure, methods,
+    report,
+};
 
 /// The file with the salt of each released output, if the reviewers have signed.
 pub const SALTS: &str = "ledger/salts.json";
@@ -49,6 +52,42 @@ pub struct Delivery {
     /// In a consortium, the version of each release from which the tables were made.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub releases: BTreeMap<String, u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flow: Option<Flow>,
+}
+
+/// How a delivery's patients have come together.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Flow {
+    pub hospitals: Vec<Contribution>,
+    /// If the hospitals' patients are linked: how many of them are a person who counts already.
+    pub shared: Option<u64>,
+    pub persons: u64,
+}
+
+/// The patients of one dataset.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Contribution {
+    /// `None` for the host's own export.
+    pub name: Option<String>,
+    /// Those in the tables. Whoever has not consented never reaches the host.
+    pub patients: u64,
+    /// Those who have refused or withdrawn since.
+    pub withdrawn: u64,
+}
+
+impl Flow {
+    /// No reviewer sees these numbers, so they are multiples of ten, or 5 for one to nine.
+    #[must_use]
+    pub(crate) fn rounded(mut self) -> Self {
+        let own = self.hospitals.iter_mut().flat_map(|it| [&mut it.patients, &mut it.withdrawn]);
+        for count in own.chain(&mut self.shared).chain([&mut self.persons]) {
+            *count = if (1..10).contains(count) { 5 } else { (*count + 5) / 10 * 10 };
+        }
+        self
+    }
 }
 
 /// A run and its review.
@@ -61,6 +100,9 @@ pub struct RunRecord {
     pub runtime: Runtime,
     pub outcome: Outcome,
     pub approvals: Vec<Approval>,
+    /// The released outputs that the host has made from the patients' rows.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub checked: BTreeSet<String>,
 }
 
 /// One reviewer's consent that some outputs leave.
@@ -82,13 +124,24 @@ struct Evidence {
     signature: String,
 }
 
-/// Adds the report and the evidence to the files below `script/` and `output/`.
+/// Adds the figures, the report and the evidence to the files below `script/` and `output/`.
 pub fn seal(
     statement: Statement,
     mut files: Files,
     key: &HostKey,
     language: Language,
 ) -> Result<Files> {
+    let tables =
+        files.iter().filter_map(|(path, text)| Some((path.strip_prefix("output/")?, text)));
+    let figures = Vec::from_iter(tables.filter_map(|(name, text)| {
+        let stem = name.strip_suffix(".csv").unwrap_or(name);
+        Some((format!("figures/{stem}.svg"), figure::draw(name, text)?.to_svg(language)))
+    }));
+    files.extend(figures);
+    let flow = statement.deliveries.last().and_then(|delivery| delivery.flow.as_ref());
+    if let Some(flow) = flow.filter(|_| statement.run.is_some()) {
+        files.insert("patients.svg".to_owned(), methods::flow_chart(flow).to_svg(language));
+    }
     let report = report::render(&statement, &files, &key.public(), language);
     files.insert("report.html".to_owned(), report);
 

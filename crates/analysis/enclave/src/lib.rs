@@ -20,29 +20,34 @@
 pub mod check;
 mod error;
 pub mod evidence;
+pub mod figure;
 mod key;
 mod kit;
+pub mod library;
+mod methods;
 pub mod plan;
 pub mod remote;
 pub mod report;
 mod script;
 mod sealed;
 mod study;
+mod typing;
 
 use std::collections::BTreeMap;
 
-pub use medveil_dummy::{Column, Link, Source, Table, Values, csv};
+pub use medveil_dummy::{Column, Format, Link, Source, Table, Values, csv};
 pub use medveil_persons::register::{Finding, Register};
-pub use medveil_sandbox::{Interpreter, Outcome, Runtime, Sandbox, memory_folder};
+pub use medveil_sandbox::{Interpreter, Outcome, Runtime, Sandbox, SandboxError, memory_folder};
 
 pub use crate::error::EnclaveError;
 pub use crate::key::HostKey;
 pub use crate::script::Script;
 pub use crate::study::{
-    Admission, DataChange, Decision, Extract, Held, Holdings, Member, Overview, Recipient,
+    Admission, DataChange, Decision, Extract, Held, Holdings, Loaded, Member, Overview, Recipient,
     RegisterLock, ReleasedRun, Role, Run, RunView, SignedRun, Signing, Status, Study, Submission,
-    Withdrawal,
+    Withdrawal, read_settings,
 };
+pub use crate::typing::{Notation, TypedTables, qualified_name};
 
 /// Texts by their relative paths.
 pub type Files = BTreeMap<String, String>;

@@ -24,6 +24,8 @@ pub enum Question {
     Run(u32),
     /// [`Status`](crate::Status).
     Refuse { run: u32, reason: String },
+    /// [`Run`].
+    Cancel(u32),
 }
 
 /// A study as one member sees it.
@@ -62,6 +64,7 @@ impl Study {
                 json!(self.view(member, run.number)?)
             }
             Question::Run(number) => json!(self.view(member, number)?),
+            Question::Cancel(number) => json!(self.cancel(member, number)?),
             Question::Refuse { run, reason } => {
                 json!(self.review(member, run, Decision::Refuse(reason))?)
             }

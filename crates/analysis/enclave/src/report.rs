@@ -4,15 +4,18 @@ use maud::{Html, html};
 use medveil_page::{name, say};
 use medveil_words::{Language, Text};
 
-use crate::check::{self, has_small_count};
+use crate::check::{self, has_small_count, marked_cells};
 use crate::evidence::{Delivery, RunRecord, SALTS, Statement, digest};
-use crate::{Files, Outcome};
+use crate::{Files, Outcome, figure, methods};
 
 /// The style of [`file()`].
 pub const STYLE: &str = "pre{white-space:pre-wrap;overflow-wrap:anywhere;padding:.8rem;\
                          background:var(--faint);font:12.5px/1.5 var(--mono)}\
                          .facts dd{overflow-wrap:anywhere}\
                          mark{background:#ffe08a;outline:1px solid var(--warn)}";
+
+/// Follows the name of an output that has not left.
+pub const WITHHELD: Text = Text::new(" was not released.", " 未获放行。");
 
 pub(crate) fn render(statement: &Statement, files: &Files, host: &str, first: Language) -> String {
     let body = html! {
@@ -22,6 +25,12 @@ pub(crate) fn render(statement: &Statement, files: &Files, host: &str, first: La
             (run_facts(statement, run))
             h2 { (say("Results", "结果")) }
             (folder(files, "output/"))
+            @if let Some(delivery) = statement.deliveries.last() {
+                h2 { (say("Methods", "方法")) }
+                @let paragraph = methods::paragraph(delivery, run);
+                p { (say(&paragraph.en, &paragraph.zh)) }
+                @if let Some(flow) = &delivery.flow { (methods::flow_chart(flow).to_html()) }
+            }
             h2 { (say("Script", "脚本")) }
             (folder(files, "script/"))
         } @else {
@@ -62,20 +71,24 @@ pub(crate) fn render(statement: &Statement, files: &Files, host: &str, first: La
     medveil_page::document_with_style(&statement.study, &body, first, STYLE)
 }
 
-/// A whole file as a table or as text, if wished with its small counts marked.
+/// A whole file as a table with its figure, or as text. Its small counts are marked if wished.
 pub fn file(file_name: &str, text: &str, marks_counts: bool) -> Html {
     html! {
         @if let Some(rows) = check::rows(file_name, text) {
+            @let marks = marked_cells(if marks_counts { &rows } else { &[] });
             div .scroll tabindex="0" { table {
                 @for (at, row) in rows.iter().enumerate() {
-                    tr { @for cell in row {
-                        @if at == 0 { th { (marked(cell, marks_counts)) } }
-                        @else { td { (marked(cell, marks_counts)) } }
+                    tr { @for (column, cell) in row.iter().enumerate() {
+                        @let cell = marked(cell, marks.contains(&(at, column)));
+                        @if at == 0 { th { (cell) } } @else { td { (cell) } }
                     } }
                 }
             } }
+            @if let Some(figure) = figure::draw(file_name, text) { (figure.to_html()) }
         } @else {
-            pre { @for word in text.split_inclusive([' ', '\n']) { (marked(word, marks_counts)) } }
+            pre { @for word in text.split_inclusive([' ', '\n']) {
+                (marked(word, marks_counts && has_small_count(word)))
+            } }
         }
     }
 }
@@ -102,8 +115,8 @@ pub fn outcome(outcome: Outcome) -> Text {
     }
 }
 
-fn marked(text: &str, marks_counts: bool) -> Html {
-    html! { @if marks_counts && has_small_count(text) { mark { (text) } } @else { (text) } }
+fn marked(text: &str, is_marked: bool) -> Html {
+    html! { @if is_marked { mark { (text) } } @else { (text) } }
 }
 
 fn run_facts(statement: &Statement, run: &RunRecord) -> Html {

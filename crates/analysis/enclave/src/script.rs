@@ -86,16 +86,17 @@ impl Script {
         self.interpreter
     }
 
-    /// Runs the script, with the tables in its folder `data`.
+    /// Runs the script, with the tables in its folder `data`. Its own files replace those of the `library`.
     pub fn run(
         &self,
         sandbox: &Sandbox,
-        tables: &[Table],
-        source: &dyn Source,
+        library: &Files,
+        (tables, source): (&[Table], &dyn Source),
         cancelled: &AtomicBool,
     ) -> Result<Finished> {
         let mut inputs = Vec::new();
-        for (name, text) in &self.files {
+        let supplied = library.iter().filter(|(name, _)| !self.files.contains_key(*name));
+        for (name, text) in self.files.iter().chain(supplied) {
             inputs.push(Input { path: name.clone(), content: Box::new(text.as_bytes()) });
         }
         for Table { file, .. } in tables {

@@ -361,7 +361,7 @@ impl Answer {
 }
 
 /// A line of a CSV file. A spreadsheet must not take a text for a formula.
-pub(crate) fn line(cells: &[String]) -> String {
+pub fn line(cells: &[String]) -> String {
     let cell = |text: &String| {
         let is_formula =
             text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();

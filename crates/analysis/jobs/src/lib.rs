@@ -37,12 +37,14 @@
 //! | `told`, `nearness`, `noise` | the earlier answers to a recipient; differential privacy |
 //! | `output` | an answer as it is stored, to be repeated |
 //! | `answer`, `report`, `charts`, `error` | the checked answer; its page; errors |
+//! | [`chart`] | draws charts |
 //! | [`joint`] | federated queries |
 
 mod answer;
 mod answer_json;
 mod cell_key;
 mod census;
+pub mod chart;
 mod charts;
 mod counts;
 mod design;
@@ -95,7 +97,7 @@ mod version;
 mod words;
 mod zcdp;
 
-pub use answer::{Answer, Found};
+pub use answer::{Answer, Found, line as csv_line};
 pub use doubt::Doubt;
 pub use error::JobError;
 pub use groups::GenotypedGroups;

@@ -14,16 +14,18 @@
 //!
 //! This crate has no isolation of its own, and no fallback: without bubblewrap, nothing runs.
 
+mod diagnosis;
 #[cfg(target_os = "linux")]
 mod linux;
 pub mod memory_folder;
 mod runtime;
 
+use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use medveil_errors::Coded;
+use medveil_errors::{Coded, Message};
 use serde::{Deserialize, Serialize};
 
 pub use crate::runtime::{Interpreter, Runtime};
@@ -32,6 +34,10 @@ pub use crate::runtime::{Interpreter, Runtime};
 pub const MAX_OUTPUTS: usize = 20;
 /// The largest size of all those files together, in bytes.
 pub const MAX_OUTPUT_BYTES: u64 = 1 << 20;
+/// The ending of the files in which a script hands rows to the host, and their largest size
+/// together. They never leave.
+pub const ROWS_ENDING: &str = ".rows";
+pub const MAX_ROWS_BYTES: u64 = 256 << 20;
 
 /// The operator's settings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +57,7 @@ pub struct Sandbox {
 
 /// A read-only file in the sandbox.
 pub struct Input<'a> {
-    /// The path below `/work`.
+    /// The path below `/work`, unless it is absolute.
     pub path: String,
     pub content: Box<dyn Read + 'a>,
 }
@@ -95,16 +101,9 @@ pub enum Unread {
 /// Why a script did not run.
 #[derive(Debug, thiserror::Error, Coded)]
 pub enum SandboxError {
-    #[error(
-        "the sandbox does not start, so nothing runs ({0}); it needs Linux with user namespaces \
-         and bubblewrap 0.8 or later: `apt install bubblewrap` or `dnf install bubblewrap`"
-    )]
-    #[coded(
-        "enclave.sandbox",
-        "沙箱无法启动，脚本不会运行（{_0}）；需要启用了用户命名空间的 Linux，以及 bubblewrap 0.8 \
-         或更高版本：`apt install bubblewrap` 或 `dnf install bubblewrap`"
-    )]
-    Unavailable(String),
+    /// The sandbox does not start. The message names the cause, and its remedy.
+    #[error(transparent)]
+    Unavailable(Message),
     #[error("`{0}` does not run in the sandbox; the host can install it with `apt install {1}`")]
     #[coded("enclave.runtime", "沙箱中无法运行 `{_0}`；托管方可用 `apt install {_1}` 安装")]
     NoRuntime(&'static str, &'static str),
@@ -127,7 +126,7 @@ impl Sandbox {
         #[cfg(not(target_os = "linux"))]
         {
             let _ = (command, inputs, cancelled);
-            Err(SandboxError::Unavailable(std::env::consts::OS.to_owned()))
+            Err(diagnosis::unavailable(std::env::consts::OS))
         }
     }
 
@@ -138,8 +137,13 @@ impl Sandbox {
         Ok(visible.any(|folder| path.starts_with(folder)))
     }
 
-    fn visible_paths(&self) -> impl Iterator<Item = &Path> {
-        SYSTEM.iter().map(Path::new).chain(self.software.iter().map(PathBuf::as_path))
+    fn visible_paths(&self) -> impl Iterator<Item = PathBuf> {
+        let entries = fs::read_dir("/etc").into_iter().flatten().flatten();
+        let settings = entries.filter(|entry| {
+            SETTINGS.iter().any(|start| entry.file_name().to_string_lossy().starts_with(start))
+        });
+        let system = SYSTEM.iter().map(PathBuf::from).chain(settings.map(|entry| entry.path()));
+        system.chain(self.software.iter().cloned())
     }
 }
 
@@ -150,5 +154,15 @@ impl Default for Sandbox {
 }
 
 /// What R and Python need of the host.
-const SYSTEM: &[&str] =
-    &["/usr", "/bin", "/lib", "/lib64", "/etc/R", "/etc/alternatives", "/etc/ld.so.cache"];
+const SYSTEM: &[&str] = &["/usr", "/bin", "/lib", "/lib64", "/etc/R"];
+
+/// How the entries of `/etc` begin without which installed packages do not load.
+const SETTINGS: &[&str] = &[
+    "alternatives",
+    "crypto-policies",
+    "flexiblasrc",
+    "fonts",
+    "java",
+    "ld.so.cache",
+    "matplotlibrc",
+];

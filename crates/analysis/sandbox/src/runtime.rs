@@ -1,6 +1,7 @@
 //! The interpreters that the operator supplies, and their packages.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::atomic::AtomicBool;
 
 use serde::{Deserialize, Serialize};
@@ -52,19 +53,42 @@ impl Sandbox {
             Interpreter::R => ("-e", R_PACKAGES, "r-base-core"),
             Interpreter::Python => ("-c", PYTHON_PACKAGES, "python3"),
         };
-        let probe = Self { software: self.software.clone(), seconds: 120, ..Self::default() };
-        let mut run = probe.run(&[program, flag, code], Vec::new(), &AtomicBool::new(false))?;
-        let list = run.outputs.pop().and_then(|output| output.content.ok());
-        let list = list.filter(|_| run.outcome == Outcome::Completed);
+        let list = self.probe(&[program, flag, code], 120)?;
         let list = list.ok_or(SandboxError::NoRuntime(program, package))?;
 
         // Of two installed versions, a script gets the first.
-        let list = String::from_utf8_lossy(&list);
         let mut lines = list.lines();
         let version = lines.next().unwrap_or_default().to_owned();
         let packages = lines.rev().filter_map(|line| line.split_once(' '));
         let packages = packages.map(|(name, version)| (name.into(), version.into())).collect();
         Ok(Runtime { version, packages })
+    }
+
+    /// Loads each package of an interpreter in a process of its own, as a script would. Returns
+    /// those that fail, each with the last line of its error.
+    pub fn failing_packages(
+        &self,
+        interpreter: Interpreter,
+    ) -> Result<BTreeMap<String, String>, SandboxError> {
+        let program = interpreter.program();
+        let (flag, code) = match interpreter {
+            Interpreter::R => ("-e", R_IMPORTS),
+            Interpreter::Python => ("-c", PYTHON_IMPORTS),
+        };
+        let list = self.probe(&[program, flag, code], 3600)?;
+        let list =
+            list.ok_or_else(|| io::Error::other(format!("{program}: the test has failed")))?;
+        let failures = list.lines().filter_map(|line| line.split_once(' '));
+        Ok(failures.map(|(package, error)| (package.into(), error.into())).collect())
+    }
+
+    /// The text that a command of our own writes, unless it fails.
+    fn probe(&self, command: &[&str], seconds: u32) -> Result<Option<String>, SandboxError> {
+        let probe = Self { software: self.software.clone(), seconds, ..Self::default() };
+        let mut run = probe.run(command, Vec::new(), &AtomicBool::new(false))?;
+        let text = run.outputs.pop().and_then(|output| output.content.ok());
+        let text = text.filter(|_| run.outcome == Outcome::Completed);
+        Ok(text.map(|text| String::from_utf8_lossy(&text).into_owned()))
     }
 }
 
@@ -77,4 +101,28 @@ with open('output/packages', 'w') as out:
     print('Python', sys.version.split()[0], file=out)
     for package in importlib.metadata.distributions():
         print(package.metadata['Name'], package.version, file=out)
+";
+
+const R_IMPORTS: &str = "out <- file('output/failures', 'w'); \
+    for (name in unique(rownames(installed.packages()))) if (name != 'translations') { \
+    load <- shQuote(sprintf('invisible(loadNamespace(\"%s\"))', name)); \
+    log <- suppressWarnings(system2('Rscript', c('-e', load), stdout = TRUE, stderr = TRUE)); \
+    if (!is.null(attr(log, 'status'))) \
+    writeLines(paste(name, paste(trimws(head(log, 4)), collapse = ' ')), out) }; close(out)";
+
+const PYTHON_IMPORTS: &str = "
+import importlib.metadata, subprocess, sys
+with open('output/failures', 'w') as out:
+    for package in importlib.metadata.distributions():
+        name = package.metadata['Name']
+        files = [file.parts for file in package.files or []]
+        modules = {parts[0] for parts in files if parts[1:] == ('__init__.py',)}
+        modules |= set((package.read_text('top_level.txt') or '').split())
+        modules = {module for module in modules if module.isidentifier() and module[0] != '_'}
+        own = {name.lower().replace('-', '_')} & modules
+        for module in sorted(own or modules):
+            run = subprocess.run([sys.executable, '-c', 'import ' + module], capture_output=True)
+            if run.returncode:
+                print(name, *run.stderr.decode(errors='replace').splitlines()[-1:], file=out)
+                break
 ";

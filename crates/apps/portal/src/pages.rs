@@ -113,6 +113,12 @@ pub fn run(view: &RunView, place: &Place) -> Html {
                 )) }
             }
         } }
+        @if view.is_cancellable {
+            form method="post" {
+                input type="hidden" name="token" value=(place.token);
+                button .quiet name="decision" value="cancel" { (say("Cancel this run", "取消本次运行")) }
+            }
+        }
         @if !results.is_empty() {
             h2 { (say("Results", "结果")) }
             a .button href={ (place.base) "/runs/" (run.number) "/results.zip" } {
@@ -121,7 +127,7 @@ pub fn run(view: &RunView, place: &Place) -> Html {
             (outputs(results))
         }
         @for file in view.kept_back() {
-            p .blocked { (name(file)) (say(" was not released.", " 未获放行。")) }
+            p .blocked { (name(file)) (both(report::WITHHELD)) }
         }
         h2 { (say("Trial on the dummy tables", "模拟表试运行")) }
         p { (both(report::outcome(submission.outcome))) }
@@ -129,6 +135,13 @@ pub fn run(view: &RunView, place: &Place) -> Html {
             p .blocked {
                 (name(file)) (say(" would be blocked. ", " 会被拦截：")) (both(block.reason()))
             }
+        }
+        @for (file, fault) in &submission.faults {
+            p .blocked { (name(file)) (say(" cannot be made: ", " 无法生成：")) (say(&fault.en, &fault.zh)) }
+        }
+        @for (file, text) in submission.tables.iter().filter(|_| results.is_empty()) {
+            h3 { (name(file)) (say(", of invented patients", "（虚构患者）")) }
+            (report::file(file, text, false))
         }
         @if !submission.log.is_empty() { pre { (submission.log) } }
         (script(&submission.script))

@@ -1,7 +1,7 @@
 //! The one page of a review: the outputs, beside the script and everything released before.
 
 use maud::{Html, html};
-use medveil_enclave::check::{Checked, LOG, has_small_count};
+use medveil_enclave::check::{Checked, LOG};
 use medveil_enclave::report::{self, both};
 use medveil_enclave::{Held, Holdings, RunView, Status};
 use medveil_page::{name, say};
@@ -67,8 +67,12 @@ fn decision_forms(held: &Held, declined: &[String], token: &str) -> Html {
         } }
         form method="post" {
             input type="hidden" name="token" value=(token);
-            @for checked in &held.outputs {
-                (output(checked, held, declined.contains(&checked.name)))
+            @for (is_computed, title) in [(true, Checked::COMPUTED), (false, Checked::WRITTEN)] {
+                @let outputs = held.outputs.iter().filter(|it| it.computed.is_some() == is_computed);
+                @for (at, checked) in outputs.enumerate() {
+                    @if at == 0 { p .say { strong { (both(title)) } } }
+                    (output(checked, held, declined.contains(&checked.name)))
+                }
             }
             @if held.outputs.iter().any(|output| output.content.is_ok()) {
                 button name="decision" value="approve" {
@@ -93,22 +97,24 @@ fn output(output: &Checked, held: &Held, is_declined: bool) -> Html {
     html! {
         h3 { (name(&output.name)) }
         @match &output.content {
-            Err(block) => p .blocked { (say("Blocked. ", "已拦截：")) (both(block.reason())) },
+            Err(_) => p .blocked {
+                (say("Blocked. ", "已拦截："))
+                @if let Some(obstacle) = output.obstacle() { (say(&obstacle.en, &obstacle.zh)) }
+            },
             Ok(text) => {
-                @let is_marked = has_small_count(text);
+                @let (is_marked, warnings) = (output.marked_lines().contains(&true), output.warnings());
                 ul .warnings {
                     @if is_declined { li { (say(
                         "The first reviewer has not approved this file, so it will not leave.",
                         "第一名审核人未批准此文件，因此它不会放行。",
                     )) } }
                     @if is_marked { li { (say(
-                        "Numbers from 1 to 9 are marked. Do they count patients?",
-                        "已标出 1 至 9 的数字。它们是否为患者人数？",
+                        "Does a marked number count 1 to 9 patients, or give such a count away?",
+                        "标出的数字是否为 1 至 9 名患者的计数，或可据此算出这样的计数？",
                     )) } }
-                    @if output.lists_values { li { (say(
-                        "Some lines have values that only one patient has.",
-                        "有些行的取值只属于一名患者。",
-                    )) } }
+                    @for warning in &warnings { li {
+                        (say("Look twice: ", "请注意：")) (say(&warning.en, &warning.zh))
+                    } }
                     @let changed = text.lines().filter(|line| held.is_changed(&output.name, line));
                     @let changed = Vec::from_iter(changed);
                     @if !changed.is_empty() { li {
@@ -116,8 +122,9 @@ fn output(output: &Checked, held: &Held, is_declined: bool) -> Html {
                         pre tabindex="0" { (changed.join("\n")) }
                     } }
                 }
-                (report::file(&output.name, text, true))
-                @let is_plain = !is_marked && !output.lists_values && held.warnings().is_empty();
+                @if let Some(own) = output.derivation() { p .note { (say(&own.en, &own.zh)) } }
+                (report::file(&output.name, text, output.computed.is_none()))
+                @let is_plain = !is_marked && warnings.is_empty() && held.warnings().is_empty();
                 label {
                     input type="checkbox" name="file" value=(output.name)
                         checked[is_plain && output.name != LOG && !is_declined];

@@ -84,6 +84,10 @@ async fn run(visitor: Visitor, Path(number): Path<u32>) -> Response {
 async fn decide(visitor: Visitor, Path(number): Path<u32>, Form(fields): Form<Fields>) -> Response {
     let reply = visitor.answer(move |visitor, member| {
         visitor.check_form(field(&fields, "token"))?;
+        if field(&fields, "decision") == "cancel" {
+            visitor.portal.study.cancel(member, number)?;
+            return Ok(Redirect::to(&format!("/runs/{number}")).into_response());
+        }
         let decision = if field(&fields, "decision") == "approve" {
             let files = fields.into_iter().filter(|(name, _)| name == "file");
             Decision::Approve(files.map(|(_, file)| file).collect())

@@ -25,7 +25,7 @@ impl Profile<'_> {
         // One list of codes can refer to another, so each round completes one more level.
         let lists: Vec<usize> =
             (0..tables.len()).filter(|at| self.tables[*at].table.link == Link::Reference).collect();
-        for list in lists.repeat(lists.len()) {
+        for list in lists.repeat(lists.len().min(LIST_LEVELS)) {
             self.complete_list(list, &mut tables, &mut random);
         }
 
@@ -86,3 +86,6 @@ fn key(column: &Column, patient: usize, row: usize) -> String {
         _ => format!("DUMMY{patient:08}{row:03}"),
     }
 }
+
+/// The longest chain of lists that refer to each other.
+const LIST_LEVELS: usize = 4;

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use chrono::NaiveDate;
 
 use super::key;
+use super::values::DrawnKey;
 use crate::cell::Cell;
 use crate::dates::Events;
 use crate::histogram::Random;
@@ -12,6 +13,7 @@ use crate::profile::{Question, TableProfile};
 use crate::{Column, Link, Profile, Values};
 
 pub(super) struct Patient<'a> {
+    profile: &'a Profile<'a>,
     tables: &'a [TableProfile<'a>],
     number: usize,
     random: &'a mut Random,
@@ -35,11 +37,13 @@ impl<'a> Patient<'a> {
     ) -> Vec<(usize, Vec<String>)> {
         let tables = profile.tables.as_slice();
         let rows = tables.iter().map(|_| None).collect();
-        let mut patient = Self { tables, number, random, rows, traits: HashMap::new() };
+        let mut patient = Self { profile, tables, number, random, rows, traits: HashMap::new() };
 
         // No table stays empty, however few patients it has.
         let most = tables.iter().map(|table| table.patients).max().unwrap_or(0);
-        for (at, profile) in tables.iter().enumerate() {
+        let others = (0..tables.len()).filter(|at| Some(*at) != profile.index_table);
+        for at in profile.index_table.into_iter().chain(others) {
+            let profile = &tables[at];
             let has_rows = patient.random.below(most) <= profile.patients.max(most / 20);
             if has_rows && profile.table.link != Link::Reference {
                 patient.fill(at);
@@ -59,23 +63,29 @@ impl<'a> Patient<'a> {
 
     fn row(&mut self, table: usize, index: usize) -> Row {
         let profile = &self.tables[table];
-        let mut row = Row { cells: Vec::new(), events: profile.draw_events(self.random) };
+        let events = profile.draw_events(self.index_date(), self.random);
+        let mut row = Row { cells: Vec::new(), events };
         let item = profile.table.item.map(|at| profile.draw_value(at, "", self.random));
         let item = item.unwrap_or_default();
 
         for (at, column) in profile.table.columns.iter().enumerate() {
+            let parent = self.profile.parent(profile.table, at);
             let cell = if profile.table.link == Link::Patient(at) {
-                if let Some(parent) = self.parent(column) {
+                if let Some(parent) = parent {
                     self.fill(parent);
                 }
                 key(column, self.number, 0)
             } else if column.values.is_pseudonym() {
-                match profile.histogram(Question::Value(at)).draw(self.random, |_| true) {
-                    Some(Cell::Exact(missing)) => missing.clone(),
-                    _ => self.joined_key(column, index, &mut row.events),
+                match profile.draw_key(at, self.random) {
+                    DrawnKey::Missing => String::new(),
+                    DrawnKey::Shared(number) if parent.is_none() => key(column, 0, number),
+                    _ => match parent {
+                        Some(parent) => self.joined_key(column, parent, &mut row.events),
+                        None => key(column, self.number, index),
+                    },
                 }
             } else if column.values.is_date() {
-                profile.missing_value(at, self.random)
+                String::new()
             } else if profile.table.item == Some(at) {
                 item.clone()
             } else {
@@ -91,8 +101,7 @@ impl<'a> Patient<'a> {
     }
 
     /// The key of a row that exists. If that row is a visit, `events` move to it.
-    fn joined_key(&mut self, column: &Column, index: usize, events: &mut Events) -> String {
-        let Some(parent) = self.parent(column) else { return key(column, self.number, index) };
+    fn joined_key(&mut self, column: &Column, parent: usize, events: &mut Events) -> String {
         if self.tables[parent].table.link == Link::Reference {
             return key(column, 0, self.random.below(LIST_ROWS));
         }
@@ -113,12 +122,10 @@ impl<'a> Patient<'a> {
         key(column, self.number, chosen)
     }
 
-    /// The table to which a column refers.
-    fn parent(&self, column: &Column) -> Option<usize> {
-        column.key.as_ref().filter(|_| !column.is_primary)?;
-        self.tables.iter().position(|profile| {
-            profile.table.columns.iter().any(|other| other.is_primary && other.key == column.key)
-        })
+    /// The earliest date in the index table, once that has its rows.
+    fn index_date(&self) -> Option<NaiveDate> {
+        let rows = self.rows[self.profile.index_table?].iter().flatten();
+        rows.filter_map(|row| Some(row.events.first()?.1)).min()
     }
 
     /// Writes the dates, with one birth before all others and any death after them.
@@ -131,7 +138,8 @@ impl<'a> Patient<'a> {
         for (table, rows) in self.rows.into_iter().enumerate() {
             let profile = &self.tables[table];
             for Row { mut cells, events } in rows.unwrap_or_default() {
-                for (at, column) in profile.table.columns.iter().enumerate() {
+                let columns = profile.table.columns.iter().enumerate();
+                for (at, column) in columns.filter(|(_, column)| column.values.is_date()) {
                     let own = events.iter().find(|(own, _)| *own == at).map(|(_, day)| *day);
                     let day = match column.values {
                         Values::BirthDate => {
@@ -144,7 +152,7 @@ impl<'a> Patient<'a> {
                         _ => own,
                     };
                     if let Some(day) = day {
-                        cells[at] = profile.write_date(at, day, self.random);
+                        cells[at] = profile.write_date(at, day);
                     }
                 }
                 written.push((table, cells));

@@ -1,10 +1,18 @@
 //! Invents single values.
 
 use super::key;
+use crate::Values;
 use crate::cell::Cell;
 use crate::histogram::{Histogram, Random};
 use crate::profile::{Question, TableProfile};
-use crate::{Values, is_missing};
+
+/// What a column of pseudonyms names. No real pseudonym appears in a dummy table.
+pub(super) enum DrawnKey {
+    Missing,
+    /// Something that many patients share, by its number.
+    Shared(usize),
+    Own,
+}
 
 impl TableProfile<'_> {
     /// A number, a category or a text. In a long table it fits the row's item.
@@ -12,7 +20,13 @@ impl TableProfile<'_> {
         // The counts hide a few missing values, which a script must survive all the same.
         if random.below(MISSING_ONE_IN) == 0 && self.table.columns[column].values != Values::Removed
         {
-            return self.missing_value(column, random);
+            return String::new();
+        }
+        // The counts hide most qualifiers, and a script must expect some.
+        if self.table.columns[column].values == Values::Qualifier
+            && random.below(MISSING_ONE_IN) == 0
+        {
+            return "<".to_owned();
         }
 
         let by_item = self.histogram(Question::ValueByItem(column));
@@ -27,13 +41,23 @@ impl TableProfile<'_> {
         value.unwrap_or_else(|| stand_in(self.table.columns[column].values, values, random))
     }
 
-    /// The column's spelling of the missing value, or else that of another column.
-    pub(super) fn missing_value(&self, column: usize, random: &mut Random) -> String {
-        let cell = [column].into_iter().chain(0..self.table.columns.len()).find_map(|at| {
-            let values = self.histogram(Question::Value(at));
-            values.draw(random, |cell| matches!(cell, Cell::Exact(it) if is_missing(it)))
-        });
-        cell.and_then(|cell| cell.value(random)).unwrap_or_default()
+    pub(super) fn draw_key(&self, column: usize, random: &mut Random) -> DrawnKey {
+        let known = self.histogram(Question::Value(column));
+        let shared = || known.cells.iter().map(|(cell, _)| cell).filter(|cell| is_code(cell));
+        if self.draws_rare(known, random) {
+            // Beside large sites there are small ones.
+            return match shared().count() {
+                0 => DrawnKey::Own,
+                count => DrawnKey::Shared(count + random.below(STAND_INS)),
+            };
+        }
+        match known.draw(random, |_| true) {
+            Some(Cell::Exact(text)) if text.is_empty() => DrawnKey::Missing,
+            Some(drawn) => {
+                shared().position(|cell| cell == drawn).map_or(DrawnKey::Own, DrawnKey::Shared)
+            }
+            None => DrawnKey::Own,
+        }
     }
 
     /// The number of rows of a patient who has any.
@@ -54,7 +78,7 @@ impl TableProfile<'_> {
         columns
             .map(|(at, column)| match column.values {
                 values if values.is_pseudonym() => key(column, 0, 0),
-                values if values.is_date() => self.draw_day(at, random).to_string(),
+                values if values.is_date() => self.write_date(at, self.draw_day(at, random)),
                 values => stand_in(values, &Histogram::default(), random),
             })
             .collect()
@@ -72,7 +96,7 @@ fn stand_in(values: Values, known: &Histogram, random: &mut Random) -> String {
     // A column with one common category, such as sex, mostly has two in all.
     let stand_ins = if codes(known).count() == 1 { 1 } else { STAND_INS };
     match values {
-        Values::Removed => String::new(),
+        Values::Removed | Values::Qualifier => String::new(),
         Values::Text => "dummy text".to_owned(),
         Values::Year => (1990 + random.below(30)).to_string(),
         Values::Mixed
@@ -91,13 +115,17 @@ fn stand_in(values: Values, known: &Histogram, random: &mut Random) -> String {
     }
 }
 
+fn is_code(cell: &Cell) -> bool {
+    matches!(cell, Cell::Exact(text) if !text.is_empty())
+}
+
 fn has_numeric_codes(known: &Histogram) -> bool {
     codes(known).next().is_some() && codes(known).all(|code| code.parse::<f64>().is_ok())
 }
 
 fn codes(known: &Histogram) -> impl Iterator<Item = &String> {
     known.cells.iter().filter_map(|(cell, _)| match cell {
-        Cell::Exact(code) if !is_missing(code) => Some(code),
+        Cell::Exact(code) if !code.is_empty() => Some(code),
         _ => None,
     })
 }

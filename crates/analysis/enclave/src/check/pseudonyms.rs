@@ -1,12 +1,21 @@
 //! Finds pseudonyms, also within longer words such as the name of a model's coefficient.
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
+use medveil_dummy::MIN_PATIENTS;
 
 use super::{Block, Checked};
-use crate::{Table, Values};
+use crate::{Link, Table, Values};
 
-/// Everything in the outputs that could be a pseudonym, and whether the data have it.
-pub(super) struct Pseudonyms(HashMap<Prefix, bool>);
+/// Everything in the outputs that could be a pseudonym, and whom it leads to in the data.
+pub(super) struct Pseudonyms(HashMap<Prefix, Bearers>);
+
+#[derive(Default)]
+struct Bearers {
+    is_found: bool,
+    is_patient: bool,
+    /// Up to the number from which it names something that patients share, such as a site.
+    patients: HashSet<u64>,
+}
 
 /// Twelve letters are 60 bits: enough against chance, and a shortened pseudonym is still found.
 type Prefix = [u8; LETTERS];
@@ -14,16 +23,20 @@ type Prefix = [u8; LETTERS];
 impl Pseudonyms {
     pub(super) fn new(outputs: &[Checked]) -> Self {
         let texts = outputs.iter().flat_map(|output| [output.name.as_str(), output.text()]);
-        Self(texts.flat_map(candidates).map(|prefix| (prefix, false)).collect())
+        Self(texts.flat_map(candidates).map(|prefix| (prefix, Bearers::default())).collect())
     }
 
-    pub(super) fn observe(&mut self, table: &Table, row: &[String]) {
-        for (column, cell) in table.columns.iter().zip(row) {
+    pub(super) fn observe(&mut self, table: &Table, row: &[String], patient: Option<u64>) {
+        for (at, (column, cell)) in table.columns.iter().zip(row).enumerate() {
             if column.values.is_pseudonym()
                 && column.values != Values::Serial
-                && let Some(is_found) = self.0.get_mut(&prefix(cell.as_bytes()))
+                && let Some(bearers) = self.0.get_mut(&prefix(cell.as_bytes()))
             {
-                *is_found = true;
+                bearers.is_found = true;
+                bearers.is_patient |= table.link == Link::Patient(at);
+                if bearers.patients.len() < MIN_PATIENTS as usize {
+                    bearers.patients.extend(patient);
+                }
             }
         }
     }
@@ -41,7 +54,8 @@ impl Pseudonyms {
     }
 
     fn occur_in(&self, text: &str) -> bool {
-        candidates(text).any(|prefix| self.0.get(&prefix) == Some(&true))
+        let mut found = candidates(text).filter_map(|prefix| self.0.get(&prefix));
+        found.any(|it| it.is_found && (it.is_patient || it.patients.len() < MIN_PATIENTS as usize))
     }
 }
 

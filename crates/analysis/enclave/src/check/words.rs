@@ -12,11 +12,14 @@ pub(super) fn split(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// A hash that is the same for `5.10` and `5.1`.
-pub(super) fn fingerprint(word: &str) -> u64 {
+pub(crate) fn fingerprint(word: &str) -> u64 {
     word.parse::<f64>().map_or_else(|_| hash(word), |number| hash(number.to_bits()))
 }
 
-/// The fingerprint of several cells.
-pub(super) fn of_cells<'a>(cells: impl Iterator<Item = &'a str>) -> u64 {
-    cells.fold(0, |sum, cell| split(cell).fold(hash(sum), |sum, it| hash((sum, fingerprint(it)))))
+/// The fingerprint of a cell, unless it is missing. That of a time is its day's.
+pub(super) fn of_cell(cell: &str) -> Option<u64> {
+    let text = cell.trim_start_matches(['"', '\'', ' ']);
+    let is_time = matches!(text.as_bytes(), [_, _, _, _, b'-', _, _, b'-', _, _, b'T' | b' ', ..]);
+    let words = split(if is_time { &text[..10] } else { text });
+    words.map(fingerprint).reduce(|sum, word| hash((sum, word)))
 }

@@ -13,14 +13,18 @@ use sha2::{Digest, Sha256};
 use super::changes::Contents;
 use super::store::DeliveryFiles;
 use super::{Overview, State, Status, Study, today};
-use crate::evidence::{self, Delivery, Statement};
+use crate::evidence::{self, Contribution, Delivery, Flow, Statement};
 use crate::key::random;
-use crate::{EnclaveError, Files, Link, Result, Source, Table, csv};
+use crate::typing::{TypedTables, changed_columns};
+use crate::{EnclaveError, Files, Link, Notation, Result, Source, Table, csv};
 
 /// Tables without direct identifiers, and with pseudonyms for keys.
 pub struct Extract<'a> {
     pub tables: Vec<Table>,
     pub source: &'a dyn Source,
+    pub notation: Notation,
+    /// In a consortium, how the patients have come together. The study counts any others itself.
+    pub flow: Option<Flow>,
     /// The number under which each patient's records are filed, with their pseudonym.
     pub patients: Vec<[String; 2]>,
     /// The study's [register](Study::register), with the numbers of this export.
@@ -31,10 +35,17 @@ pub struct Extract<'a> {
     pub releases: BTreeMap<String, u64>,
 }
 
+/// The result of a load.
+pub struct Loaded {
+    pub delivery: Delivery,
+    /// The columns that are gone, or have another type. If there are any, queued scripts stop.
+    pub changed: Vec<String>,
+}
+
 /// A patient of the stored tables.
 pub(super) struct RosterEntry {
     pub(super) key: PatientKey,
-    pseudonym: String,
+    pub(super) pseudonym: String,
     /// It is empty in a roster of version 1.
     pub(super) number: String,
     /// These let the steward recognise whom a withdrawal has found. Unknown facts are empty.
@@ -47,14 +58,22 @@ pub(super) struct DummyTables(pub(super) Files);
 impl Study {
     /// Replaces the data, without the patients who have withdrawn. Dummy tables are made, and
     /// `epsilon` is spent, only if the columns are new or it is larger than before.
-    pub fn load(&self, extract: Extract<'_>, epsilon: NonZeroU16) -> Result<Delivery> {
-        let Extract { tables, source, patients, mut register, inexact, releases } = extract;
+    pub fn load(&self, extract: Extract<'_>, epsilon: NonZeroU16) -> Result<Loaded> {
+        let Extract { tables, source, notation, flow, patients, mut register, inexact, releases } =
+            extract;
         self.update(|state| {
             if state.overview.destroyed.is_some() {
                 return Err(EnclaveError::Destroyed);
             }
-            let is_new = state.tables != tables || epsilon.get() > state.epsilon;
-            state.tables = tables;
+            let source = &TypedTables::new(tables, source, &notation, &state.tables)?;
+            let is_new = state.tables != source.tables || epsilon.get() > state.epsilon;
+
+            // A queued script was tried on the columns as they were.
+            let changed = changed_columns(&state.tables, &source.tables);
+            if !changed.is_empty() {
+                state.move_runs(&[Status::Waiting], Status::Stopped);
+            }
+            state.tables.clone_from(&source.tables);
             let described = register.roster.take().unwrap_or_default();
             let entry = |[number, pseudonym]: [String; 2]| {
                 let key = patient_key(&number);
@@ -64,11 +83,15 @@ impl Study {
             let roster: Vec<RosterEntry> = patients.into_iter().map(entry).collect();
             self.adopt_withdrawals(state, &mut register, &roster);
             self.deliver(state, source, (&roster, &register), inexact, releases)?;
+            if let Some(flow) = flow {
+                state.deliveries.last_mut().expect("it has just been added").flow =
+                    Some(flow.rounded());
+            }
             self.write_register(state, register)?;
             if is_new {
                 self.make_dummy_tables(state, epsilon)?;
             }
-            Ok(state.latest_delivery().clone())
+            Ok(Loaded { delivery: state.latest_delivery().clone(), changed })
         })
     }
 
@@ -127,6 +150,7 @@ impl Study {
         let profile = Profile::measure(&state.tables, &self.data(state)?, epsilon, random()?)?;
         state.epsilon = epsilon.get();
         state.hidden_percentages = profile.hidden_percentages();
+        state.inventions = profile.inventions();
         let overview = &mut state.overview;
         overview.dummy_editions += 1;
         overview.epsilon_spent += u32::from(epsilon.get());
@@ -177,7 +201,12 @@ impl Study {
             tables.insert(table.file.clone(), digest);
         }
 
+        let staying = roster.iter().filter(|entry| !withdrawn.contains(entry.pseudonym.as_str()));
+        let patients = BTreeSet::from_iter(staying.map(|entry| &entry.pseudonym)).len() as u64;
+        let own = Contribution { name: None, patients, withdrawn: refusers.len() as u64 };
+        let flow = Flow { hospitals: vec![own], shared: None, persons: patients };
         state.deliveries.push(Delivery {
+            flow: (patients > 0).then(|| flow.rounded()),
             number: number as u32,
             day: today(),
             tables,

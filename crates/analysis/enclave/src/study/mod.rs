@@ -6,14 +6,16 @@
 //! heart/state           members, deliveries and runs
 //! heart/private/        the current tables, the register, and outputs that wait for review
 //! heart/kept/           dummy tables, scripts and released results
+//! heart/history/        keyed sketches of the groups of patients behind the library's tables
 //! heart/memory/         empty, except to the process that loads tables
 //! ```
 //!
-//! All but the first two are encrypted. A step writes its files and then replaces `state`, under a
+//! Data, scripts and outputs are encrypted. A step writes its files and then replaces `state`, under a
 //! lock, so a crash leaves the step either done or undone.
 
 mod changes;
 mod data;
+mod history;
 mod members;
 mod recipient;
 mod review;
@@ -28,6 +30,7 @@ use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use medveil_dummy::Invented;
 use medveil_errors::Coded;
 use medveil_platform::private::{self, StagedFile};
 use medveil_sandbox::SandboxError;
@@ -35,7 +38,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 pub use self::changes::DataChange;
-pub use self::data::Extract;
+pub use self::data::{Extract, Loaded};
 pub use self::members::{Member, Role};
 pub use self::recipient::{Holdings, Recipient, ReleasedRun};
 pub use self::review::{Decision, Held};
@@ -80,6 +83,8 @@ struct State {
     tables: Vec<Table>,
     /// By table and column, how much the dummy tables leave out.
     hidden_percentages: Vec<Vec<Option<usize>>>,
+    #[serde(default)]
+    inventions: Vec<Vec<Option<Invented>>>,
     /// The budget of the current dummy tables.
     epsilon: u16,
     deliveries: Vec<Delivery>,
@@ -177,21 +182,9 @@ impl Study {
         missing.filter(|_| found.is_empty()).map_or(Ok(found), |error| Err(error.into()))
     }
 
-    /// The dummy tables, with starter scripts and the list of packages.
-    pub fn kit(&self) -> Result<Files> {
-        let state = self.state()?;
-        let dummies = self.dummy_tables(&state)?;
-        let mut files =
-            kit::files(&state.overview, &state.tables, &self.sandbox()?, &self.runtimes()?);
-        let columns = kit::columns(&state.tables, &state.hidden_percentages);
-        files.insert("columns.csv".to_owned(), columns);
-        files.extend(dummies.0.into_iter().map(|(file, text)| (format!("data/{file}"), text)));
-        Ok(files)
-    }
-
     /// The operator's current settings.
     fn sandbox(&self) -> Result<Sandbox> {
-        let sandbox: Sandbox = read_toml(&self.folder.join(SETTINGS))?;
+        let sandbox = read_settings(&self.folder)?;
         for path in [&self.folder, &key_path(&self.folder)] {
             if sandbox.exposes(path)? {
                 return Err(EnclaveError::Exposed(path.display().to_string()));
@@ -199,6 +192,35 @@ impl Study {
         }
         Ok(sandbox)
     }
+
+    /// The dummy tables, with starter scripts and the list of packages.
+    pub fn kit(&self) -> Result<Files> {
+        let state = self.state()?;
+        let dummies = self.dummy_tables(&state)?;
+        let mut files = kit::files(&state.overview, &self.sandbox()?, &self.runtimes()?);
+        files.extend(state.library());
+        files.extend(dummies.0.into_iter().map(|(file, text)| (format!("data/{file}"), text)));
+        Ok(files)
+    }
+}
+
+impl Overview {
+    /// Begins the id of each of its entries in an account. Its name and its folder may change.
+    pub fn identity(&self) -> String {
+        format!("hosted{:.16}", self.host_key)
+    }
+}
+
+impl State {
+    fn library(&self) -> Files {
+        let (hidden_percentages, inventions) = (&self.hidden_percentages, &self.inventions);
+        kit::library(&self.tables, &kit::Differences { hidden_percentages, inventions })
+    }
+}
+
+/// The settings of the sandbox in the folder of a study, or of a runner.
+pub fn read_settings(folder: &Path) -> Result<Sandbox> {
+    read_toml(&folder.join(SETTINGS))
 }
 
 fn key_path(folder: &Path) -> PathBuf {

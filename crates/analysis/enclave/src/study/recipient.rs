@@ -13,11 +13,14 @@ use super::{Run, State, Status, Study};
 use crate::{EnclaveError, Result};
 
 /// Who gets a study's outputs.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Recipient {
     pub name: String,
     /// The key beside which its account is kept.
     pub key_file: PathBuf,
+    /// The key under which that account knows groups of patients. It does not lead to the other.
+    #[serde(default)]
+    pub groups_key: Option<[u8; 32]>,
 }
 
 /// What the recipient had from elsewhere when a delivery was entered in its account.
@@ -62,6 +65,10 @@ impl Study {
     /// From now on, no output is approved until its delivery is [entered](Study::set_holdings).
     pub fn set_recipient(&self, recipient: Recipient) -> Result<()> {
         self.update(|state| {
+            // Their groups are under the former key.
+            if state.recipient.as_ref().and_then(|it| it.groups_key) != recipient.groups_key {
+                state.move_runs(&[Status::Running, Status::Held], Status::Stopped);
+            }
             state.recipient = Some(recipient);
             Ok(())
         })

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use medveil_words::{Language, Words};
+use medveil_words::{Language, Words, words};
 use serde::{Deserialize, Serialize};
 
 use super::{DataChange, Holdings, Member, Role, State, Status, Study, label, today};
@@ -21,6 +21,12 @@ pub struct Held {
     /// The released runs on nearly the same data. They are found when a reviewer looks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<DataChange>,
+    /// The released runs with whose tables those of the library were compared.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) compared_runs: Vec<u32>,
+    /// Those that have been released since. They too are found when a reviewer looks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uncompared_runs: Vec<u32>,
     /// What a named recipient has from elsewhere. It too is added when a reviewer looks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub holdings: Option<Holdings>,
@@ -90,12 +96,14 @@ impl Study {
         }
         let held: Held = self.data(state)?.held(number)?;
         let changes = self.changes(state, &held.unblocked())?;
-        Ok(Held { changes, holdings: state.holdings.clone(), ..held })
+        let mut uncompared_runs = state.released_with_groups();
+        let has_groups = held.outputs.iter().any(|output| output.computed.is_some());
+        uncompared_runs.retain(|run| has_groups && !held.compared_runs.contains(run));
+        Ok(Held { changes, uncompared_runs, holdings: state.holdings.clone(), ..held })
     }
 
     fn checked_reason(&self, state: &State, reason: &str) -> Result<String> {
-        let mut note =
-            Checked { name: String::new(), content: Ok(label(reason)?), lists_values: false };
+        let mut note = Checked::new(String::new(), Ok(label(reason)?));
         check::compare(std::slice::from_mut(&mut note), &state.tables, &self.data(state)?)?;
         note.content.map_err(|_| EnclaveError::ReasonQuotesData)
     }
@@ -124,6 +132,14 @@ impl Study {
         }
 
         let mut files = authorise()?;
+        self.release_groups(state, number, &held, &outputs)?;
+        let made = held
+            .outputs
+            .iter()
+            .filter(|it| it.computed.is_some() && outputs.contains_key(&it.name));
+        let checked: BTreeSet<String> = made.map(|output| output.name.clone()).collect();
+        let entry = state.entry(number)?;
+        entry.has_groups = !checked.is_empty();
         if let Some(signing) = self.signing(entry, &outputs) {
             files.insert(evidence::SALTS.to_owned(), serde_json::json!(signing.salts).to_string());
         }
@@ -139,6 +155,7 @@ impl Study {
             runtime: held.runtime,
             outcome: held.outcome,
             approvals: entry.approvals.clone(),
+            checked,
         });
         let (purpose, destroyed) = (study.purpose, held.destroyed);
         let statement = Statement { study: study.name, purpose, deliveries, run, destroyed };
@@ -152,7 +169,14 @@ impl Held {
     /// Why its outputs may describe a few patients, although each looks harmless by itself.
     pub fn warnings(&self) -> Vec<Words> {
         let elsewhere = self.holdings.as_ref().and_then(Holdings::warning);
-        self.changes.iter().map(DataChange::warning).chain(elsewhere.map(Words::from)).collect()
+        let later = self.uncompared_runs.iter().map(|run| {
+            words!(
+                "The tables of run {run} left after this run, so they were not compared with these.",
+                "第 {run} 次运行的统计表在本次运行之后才放行，未与本次结果比对。"
+            )
+        });
+        let changes = self.changes.iter().map(DataChange::warning);
+        changes.chain(later).chain(elsewhere.map(Words::from)).collect()
     }
 
     /// One line for each disclosure that the recipient has from elsewhere.

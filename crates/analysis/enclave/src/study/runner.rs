@@ -11,7 +11,7 @@ use super::runs::Entry;
 use super::store::DeliveryFiles;
 use super::{Held, Run, State, Status, Study, today};
 use crate::evidence::Delivery;
-use crate::{Outcome, Result, Table, check};
+use crate::{Outcome, Result, check};
 
 /// Held for as long as a working copy exists.
 pub(super) const LOCK: &str = "runner";
@@ -40,7 +40,7 @@ impl Study {
         let State { runs, data_key, .. } = self.state()?;
         let next = runs.iter().find(|entry| entry.run.status == Status::Waiting);
         let Some(number) = data_key.and(next).map(|it| it.run.number) else { return Ok(None) };
-        let (run, data, tables) = self.update(|state| {
+        let (run, data) = self.update(|state| {
             state.move_runs(&[Status::Running], Status::Interrupted);
             let (data, delivery) = (self.data(state)?, state.latest_delivery().clone());
             let Entry { run, record, delivery: read, .. } = state.entry(number)?;
@@ -49,14 +49,13 @@ impl Study {
                 Admission::Granted(id) => (run.status, *record) = (Status::Running, id),
                 Admission::Refused(why) => (run.status, run.refusal) = (Status::Refused, Some(why)),
             }
-            Ok((run.clone(), data, state.tables.clone()))
+            Ok((run.clone(), data))
         })?;
         if run.status == Status::Refused {
             return Ok(Some(run));
         }
 
-        let held =
-            self.while_wanted(number, cancelled, |stop| self.execute(number, &tables, &data, stop));
+        let held = self.while_wanted(number, cancelled, |stop| self.execute(number, &data, stop));
 
         let run = self.update(|state| {
             let run = &mut state.entry(number)?.run;
@@ -72,7 +71,7 @@ impl Study {
         })?;
         // The files of a stopped run vanish under it, which is no fault.
         match held {
-            Err(error) if run.status != Status::Stopped => Err(error),
+            Err(error) if !matches!(run.status, Status::Stopped | Status::Cancelled) => Err(error),
             _ => Ok(Some(run)),
         }
     }
@@ -96,20 +95,26 @@ impl Study {
     fn execute(
         &self,
         number: u32,
-        tables: &[Table],
         data: &DeliveryFiles,
         stop: &AtomicBool,
     ) -> Result<Option<Held>> {
         let (sandbox, script) = (self.sandbox()?, self.submission(number)?.script);
-        let finished = script.run(&sandbox, tables, data, stop)?;
+        let state = self.state()?;
+        let finished = script.run(&sandbox, &state.library(), (&state.tables, data), stop)?;
         if finished.outcome == Outcome::Cancelled || stop.load(Ordering::Relaxed) {
             return Ok(None);
         }
+
+        // Tables that leave from now on are not among those that these are compared with.
+        let compared_runs = self.state()?.released_with_groups();
+        let history = self.history(&state, number, data)?;
         Ok(Some(Held {
+            compared_runs,
+            uncompared_runs: Vec::new(),
             outcome: finished.outcome,
             destroyed: today(),
             runtime: sandbox.runtime(script.interpreter())?,
-            outputs: check::screen(finished, tables, data)?,
+            outputs: check::screen(finished, &state.tables, data, &history)?,
             changes: Vec::new(),
             holdings: None,
         }))

@@ -2,12 +2,16 @@
 
 use std::sync::atomic::AtomicBool;
 
-use medveil_words::{Language, Text};
+use foldhash::HashMap;
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_words::{Language, Text, Words};
 use serde::{Deserialize, Serialize};
 
 use super::{Held, Member, Role, Signing, State, Study, label, today};
 use crate::check::{self, Block};
 use crate::evidence::Approval;
+use crate::key::random;
+use crate::library::History;
 use crate::{EnclaveError, Files, Outcome, Result, Script};
 
 /// A submission and its progress.
@@ -38,6 +42,8 @@ pub enum Status {
     Stopped,
     /// The host failed during the run.
     Interrupted,
+    /// Its author has taken it back.
+    Cancelled,
 }
 
 /// A script with its trial on the dummy tables. It holds no patient data.
@@ -51,6 +57,11 @@ pub struct Submission {
     /// The names of the other outputs.
     #[serde(default)]
     pub outputs: Vec<String>,
+    /// The tables that the host has made for the library, and why it could not make others.
+    #[serde(default)]
+    pub tables: Files,
+    #[serde(default)]
+    pub faults: Vec<(String, Words)>,
 }
 
 /// All that one member may see of a run.
@@ -59,6 +70,9 @@ pub struct RunView {
     pub purpose: String,
     pub run: Run,
     pub submission: Submission,
+    /// Whether this member can still take it back.
+    #[serde(default)]
+    pub is_cancellable: bool,
     /// Empty unless it is released.
     pub results: Files,
     /// The outputs that wait for this reviewer.
@@ -83,6 +97,9 @@ pub(super) struct Entry {
     /// The number of the delivery that it has read.
     #[serde(default)]
     pub(super) delivery: Option<u32>,
+    /// Whether tables of the library have left with it.
+    #[serde(default)]
+    pub(super) has_groups: bool,
     /// Whether its author has seen how it ended.
     is_seen: bool,
 }
@@ -100,7 +117,7 @@ impl Study {
         author.require(Role::Researcher)?;
         let title = label(title)?;
         let submission = self.try_script(script, cancelled)?;
-        let has_passed = submission.outcome == Outcome::Completed;
+        let has_passed = submission.outcome == Outcome::Completed && submission.faults.is_empty();
 
         self.update(|state| {
             state.check_open()?;
@@ -123,9 +140,24 @@ impl Study {
                 language,
                 record: None,
                 delivery: None,
+                has_groups: false,
                 is_seen: !has_passed,
             });
             Ok(run)
+        })
+    }
+
+    /// Takes a run back. Its author learns nothing of how far it had come.
+    pub fn cancel(&self, author: &Member, number: u32) -> Result<Run> {
+        self.update(|state| {
+            let entry = state.entry(number)?;
+            let is_over = entry.run.status.is_final() && entry.run.status != Status::Cancelled;
+            if is_over || author.role() != Role::Researcher || entry.run.author != author.name() {
+                return Err(EnclaveError::NotCancellable(number));
+            }
+            (entry.run.status, entry.is_seen) = (Status::Cancelled, true);
+            entry.approvals.clear();
+            Ok(entry.run.clone())
         })
     }
 
@@ -186,6 +218,8 @@ impl Study {
             purpose: self.overview()?.purpose,
             run: run.ok_or(EnclaveError::NoRun(number))?.clone(),
             submission: self.submission(number)?,
+            is_cancellable: run
+                .is_some_and(|it| !it.status.is_final() && it.author == member.name()),
             results: Files::new(),
             held: None,
             declined: Vec::new(),
@@ -229,31 +263,52 @@ impl Study {
         let dummies = self.dummy_tables(&state)?;
         sandbox.seconds = sandbox.seconds.min(TRIAL_SECONDS);
 
-        let finished = script.run(&sandbox, &state.tables, &dummies, cancelled)?;
+        let finished =
+            script.run(&sandbox, &state.library(), (&state.tables, &dummies), cancelled)?;
         let (outcome, log) = (finished.outcome, check::readable_log(&finished.log));
         if outcome == Outcome::Failed {
             // A missing interpreter is not the script's fault.
             sandbox.runtime(script.interpreter())?;
         }
-        let (mut outputs, mut blocked) = (Vec::new(), Vec::new());
-        for output in check::screen(finished, &state.tables, &dummies)? {
-            match output.content {
-                Ok(_) => outputs.push(output.name),
-                Err(block) => blocked.push((output.name, block)),
+        let scratch = tempfile::tempdir()?;
+        let history = History {
+            folder: scratch.path().join("run"),
+            released: scratch.path().join("released"),
+            key: Prf::new(Suite::International, &random()?),
+            numbers: HashMap::default(),
+        };
+        let (blocked, outputs, tables, faults) = Default::default();
+        let mut trial = Submission { script, outcome, log, blocked, outputs, tables, faults };
+        for output in check::screen(finished, &state.tables, &dummies, &history)? {
+            match (output.content, output.fault) {
+                (Err(_), Some(fault)) => trial.faults.push((output.name, fault)),
+                (Err(block), None) => trial.blocked.push((output.name, block)),
+                (Ok(text), _) => {
+                    trial.tables.extend(output.computed.map(|_| (output.name.clone(), text)));
+                    trial.outputs.push(output.name);
+                }
             }
         }
-        Ok(Submission { script, outcome, log, blocked, outputs })
+        Ok(trial)
+    }
+}
+
+impl Submission {
+    /// The outputs that a released run's `results` lack. Their names come from this trial, since
+    /// those of the real run could tell a value.
+    pub fn withheld(&self, results: &Files) -> Vec<&str> {
+        let names = self.outputs.iter().chain(self.blocked.iter().map(|(name, _)| name));
+        let is_missing = |name: &&str| !results.contains_key(&format!("output/{name}"));
+        let names =
+            names.map(String::as_str).filter(|name| !results.is_empty() && *name != check::LOG);
+        names.filter(is_missing).collect()
     }
 }
 
 impl RunView {
-    /// The outputs that a released run lacks. Their names come from the trial on the dummy tables,
-    /// since those of the real run could tell a value.
+    /// The outputs that a released run lacks.
     pub fn kept_back(&self) -> Vec<&str> {
-        let names = self.submission.outputs.iter().map(String::as_str);
-        let is_missing = |name: &&str| !self.results.contains_key(&format!("output/{name}"));
-        let is_released = self.run.status == Status::Released;
-        names.filter(|name| is_released && *name != check::LOG).filter(is_missing).collect()
+        self.submission.withheld(&self.results)
     }
 }
 
@@ -274,6 +329,7 @@ impl Status {
                 "Stopped: its data were replaced or destroyed",
                 "已中止：数据已更新或销毁",
             ),
+            Self::Cancelled => Text::new("Cancelled by its author", "作者已取消"),
             Self::Interrupted => {
                 Text::new("Interrupted at the host: submit it again", "托管方运行中断，请重新提交")
             }
@@ -294,6 +350,10 @@ impl State {
     pub(super) fn entry(&mut self, number: u32) -> Result<&mut Entry> {
         let entry = self.runs.iter_mut().find(|entry| entry.run.number == number);
         entry.ok_or(EnclaveError::NoRun(number))
+    }
+
+    pub(super) fn released_with_groups(&self) -> Vec<u32> {
+        self.runs.iter().filter(|entry| entry.has_groups).map(|entry| entry.run.number).collect()
     }
 
     pub(super) fn move_runs(&mut self, from: &[Status], to: Status) {

@@ -38,6 +38,7 @@ impl Study {
         let result = change(&mut state)?;
         write(&self.key, &self.folder, STATE, &state)?;
 
+        self.sweep_groups(&state)?;
         let tables = format!("{}-", state.deliveries.len());
         let held = state.runs.iter().filter(|entry| entry.run.status == Status::Held);
         let held: Vec<String> = held.map(|entry| held_name(entry.run.number)).collect();

@@ -1,10 +1,10 @@
 //! What blocks an output, and what does not.
 
-use medveil_enclave::check::{Block, Checked, has_small_count, screen};
+use medveil_enclave::check::{Block, Checked, has_small_count, marked_cells, rows, screen};
 use medveil_enclave::{Outcome, Script};
 use medveil_sandbox::{Finished, Output};
 
-use crate::hospital::{Hospital, code, pseudonym, tables};
+use crate::hospital::{Hospital, code, history, pseudonym, tables};
 
 #[test]
 fn a_pseudonym_blocks_a_file_wherever_it_stands() {
@@ -41,6 +41,52 @@ fn aggregates_pass_and_doubtful_values_are_marked() {
 }
 
 #[test]
+fn a_listing_is_blocked_under_any_header_and_across_tables() {
+    let hospital = Hospital::new();
+    let patients = rows("patients.csv", &hospital.0["patients.csv"]).unwrap();
+    let visits = rows("visits.csv", &hospital.0["visits.csv"]).unwrap();
+    let line = |patient: &Vec<String>| {
+        let visit = visits.iter().find(|visit| visit[1] == patient[0]).unwrap();
+        [visit[5].clone(), patient[2].clone(), visit[4].clone()]
+    };
+    for count in [1, 40] {
+        let lines = Vec::from_iter(patients[20..20 + count].iter().map(line));
+        let text = |separator| String::from_iter(lines.iter().map(|it| it.join(separator) + "\n"));
+        let table = check("a.csv", format!("a,b,c\n{}", text(",")));
+        assert_eq!(table.content, Err(Block::CopiedRow), "{count}");
+        assert_eq!(check("a.txt", text("  ")).content, Err(Block::CopiedRow), "{count}");
+    }
+
+    // Two columns are left to the reviewers, and values of different patients are no listing.
+    let points = patients[20..60].iter().map(line);
+    let pairs =
+        check("a.csv", String::from_iter(points.clone().map(|it| it[..2].join(",") + "\n")));
+    assert!(pairs.content.is_ok() && pairs.lists_values);
+    let mixed =
+        points.clone().zip(points.rev()).map(|(a, b)| format!("{},{},{}\n", a[0], b[1], a[2]));
+    assert!(check("a.csv", String::from_iter(mixed)).content.is_ok());
+}
+
+#[test]
+fn counts_are_marked_by_their_place_in_a_table_and_so_are_those_that_a_total_gives_away() {
+    for (text, expected) in [
+        ("decile,n,predicted\n1,40,0.05\n2,40,0.15\n3,40,0.25\n4,40,0.35\n", &[][..]),
+        ("term,OR,p,df\nsex F,1,,1\nsex M,2,0.04,1\n", &[]),
+        ("stage,n\n1,40\n2,3\n3,40\n", &[(2, 1)]),
+        ("n,mean\n4,2.5\n40,3\n", &[(1, 0)]),
+        ("row,a,b\n\"stay, median (IQR)\",3 (2-5),4 (2-6)\ndied,3 (2.5%),30 (9%)\n", &[(2, 1)]),
+        ("row,a,b\nN,200,200\nno,150,199\nyes,50,<10\n", &[(2, 2), (3, 2)]),
+        ("row,a\nTotal,200\nI,100\nII,[REDACTED]\nIII,96\n", &[(3, 1)]),
+        ("row,a\nTotal,200\nI,100\nII,<10\nIII,<10\nIV,88\n", &[]),
+        ("row,a,b,total\nyes,*,46,50\nno,30,30,60\n", &[(1, 1), (1, 2)]),
+        ("row,arm A (n=4)\nage,61.5\nbmi,24.1\n", &[(0, 1)]),
+    ] {
+        let marked = Vec::from_iter(marked_cells(&rows("a.csv", text).unwrap()));
+        assert_eq!(marked, expected, "{text}");
+    }
+}
+
+#[test]
 fn only_small_plain_text_can_leave() {
     for name in ["a.png", "a.html", "../a.csv", "run.log"] {
         assert_eq!(check(name, "n").content, Err(Block::NotText));
@@ -70,5 +116,6 @@ fn a_script_needs_one_start_and_simple_names() {
 fn check(name: &str, content: impl Into<Vec<u8>>) -> Checked {
     let outputs = vec![Output { name: name.into(), content: Ok(content.into()) }];
     let run = Finished { outcome: Outcome::Completed, log: Vec::new(), outputs };
-    screen(run, &tables(), &Hospital::new()).unwrap().remove(0)
+    let folder = tempfile::tempdir().unwrap();
+    screen(run, &tables(), &Hospital::new(), &history(folder.path())).unwrap().remove(0)
 }

@@ -35,6 +35,7 @@ fn sealed(reviewers: [&str; 2]) -> Result<Files, EnclaveError> {
         files: ["a.txt".into()].into(),
     });
     let run = Some(RunRecord {
+        checked: [].into(),
         number: 1,
         title: "Costs".into(),
         author: "Ada".into(),

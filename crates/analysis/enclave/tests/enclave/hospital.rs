@@ -5,8 +5,12 @@ use std::io::{self, BufRead};
 use std::path::{Path, PathBuf};
 
 use chrono::{Days, NaiveDate};
+use foldhash::HashMap;
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_enclave::library::History;
 use medveil_enclave::{
-    Column, Decision, Extract, Files, Link, Member, Role, Script, Source, Study, Table, Values,
+    Column, Decision, Extract, Files, Link, Member, Notation, Role, Script, Source, Study, Table,
+    Values,
 };
 use medveil_errors::Coded;
 use medveil_words::Language;
@@ -69,7 +73,7 @@ fn table(name: &str, link: Link, keys: &[&str], variables: &[(&str, Values)]) ->
         ..Column::default()
     });
     let file = format!("{name}s.csv");
-    Table { file, link, columns: columns.collect(), item: None, is_month_first: false }
+    Table { file, link, columns: columns.collect(), item: None, time_zone: None }
 }
 
 pub fn pseudonym(number: u64) -> String {
@@ -108,12 +112,14 @@ impl Host {
         let extract = Extract {
             tables,
             source,
+            notation: Notation::default(),
+            flow: None,
             patients,
             register,
             inexact: Vec::new(),
             releases: [].into(),
         };
-        self.study.load(extract, 10.try_into().unwrap()).unwrap().tables
+        self.study.load(extract, 10.try_into().unwrap()).unwrap().delivery.tables
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -129,7 +135,8 @@ impl Host {
     pub fn run(&self, name: &str, code: &str) -> u32 {
         let number = self.submit(name, code);
         let run = self.study.run_next(&false.into()).unwrap();
-        assert!(run.is_some(), "{}", self.study.submission(number).unwrap().log);
+        let trial = self.study.submission(number).unwrap();
+        assert!(run.is_some(), "{}{:?}", trial.log, trial.faults);
         number
     }
 }
@@ -147,5 +154,16 @@ pub fn write(folder: &Path, files: &Files) {
     for (path, text) in files {
         std::fs::create_dir_all(folder.join(path).parent().unwrap()).unwrap();
         std::fs::write(folder.join(path), text).unwrap();
+    }
+}
+
+/// A history without any table.
+pub fn history(folder: &Path) -> History {
+    let key = Prf::new(Suite::International, &[1; 32]);
+    History {
+        folder: folder.join("run"),
+        released: folder.join("released"),
+        key,
+        numbers: HashMap::default(),
     }
 }

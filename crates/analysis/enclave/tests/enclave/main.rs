@@ -5,6 +5,8 @@ mod checks;
 mod dummy;
 mod evidence;
 mod hospital;
+mod library;
 mod review;
 mod sandbox;
 mod storage;
+mod types;

@@ -20,6 +20,8 @@ assert 'CARGO_MANIFEST_DIR' not in os.environ
 assert len(os.listdir('/proc/self/fd')) == 4
 for command in ['echo >>data/a.csv', 'rm -f data/a.csv', '>data/b', '>/b', '>/dev/b']:
     assert os.system(command) != 0, command
+assert os.system('unshare --user true') != 0
+assert __import__('getpass').getuser() == 'script' and socket.gethostbyname('localhost')
 assert open('data/a.csv').read() == 'exact'"
     );
     let run = python(&Sandbox::default(), &script);

@@ -2,11 +2,12 @@
 
 use std::fs;
 
+use medveil_enclave::{Notation, Source, Table, TypedTables};
 use medveil_enclave::{Role, evidence};
 use medveil_words::Language;
 use sha2::{Digest, Sha256};
 
-use crate::hospital::{Hospital, Host, code, pseudonym, write};
+use crate::hospital::{Hospital, Host, code, pseudonym, tables, write};
 
 #[test]
 fn a_study_s_folder_holds_no_plain_data() {
@@ -27,7 +28,10 @@ fn a_withdrawal_reaches_every_table_and_later_loads() {
     assert!(corrected.removed == 0 && corrected.hold.is_none());
 
     let (stored, keys) = (host.load(), [20, 1020, 2020].map(pseudonym));
-    for (file, text) in Hospital::new().0 {
+    let hospital = Hospital::new();
+    let typed = TypedTables::new(tables().into(), &hospital, &Notation::default(), &[]).unwrap();
+    for Table { file, .. } in tables() {
+        let text = std::io::read_to_string(typed.open(&file).unwrap()).unwrap();
         let lines = text.split_inclusive('\n');
         let rest: String = lines.filter(|it| keys.iter().all(|key| !it.contains(key))).collect();
         assert_eq!(stored[&file], hex::encode(Sha256::digest(rest)));

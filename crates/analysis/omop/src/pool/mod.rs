@@ -45,6 +45,8 @@ pub struct PoolOptions<'a> {
     pub vocabulary: Option<&'a Path>,
     /// The datasets of the study that have not been delivered.
     pub missing: Vec<String>,
+    /// Whether whole birth dates stay, for a hosted study in CSV. The stated risk knows only years.
+    pub keeps_birth_dates: bool,
 }
 
 /// Pools releases into the empty folder `out`.
@@ -62,7 +64,11 @@ pub fn pool(
     }
     site::name_all(&mut sites);
     let left_out = site::withdraw_from_all(&mut sites, job)?;
-    let output = Output { folder: out, parquet: options.parquet };
+    let output = Output {
+        folder: out,
+        parquet: options.parquet,
+        keeps_birth_dates: options.keeps_birth_dates,
+    };
     let mut persons = Persons::new(sites.iter().all(|site| site.plan.links()));
     let mut concepts = Concepts::new(&sites, options.vocabulary, job)?;
     let mut events = Events::new(&output)?;

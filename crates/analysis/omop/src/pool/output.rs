@@ -19,9 +19,13 @@ use crate::csv::{CsvFile, file_error};
 
 const BATCH: usize = 16_384;
 
+/// The columns of a whole birth date.
+pub(super) const BIRTH: [&str; 3] = ["birth_datetime", "month_of_birth", "day_of_birth"];
+
 pub(super) struct Output<'a> {
     pub(super) folder: &'a Path,
     pub(super) parquet: bool,
+    pub(super) keeps_birth_dates: bool,
 }
 
 pub(super) struct TableWriter {
@@ -56,7 +60,9 @@ impl Output<'_> {
     pub(super) fn table(&self, table: &str, given: &[&str]) -> Result<TableWriter, Message> {
         let columns = ddl::columns(table);
         let position = |column: &Column| {
-            given.iter().position(|name| *name == column.name).filter(|_| column.is_filled)
+            let is_filled =
+                column.is_filled || self.keeps_birth_dates && BIRTH.contains(&column.name);
+            given.iter().position(|name| *name == column.name).filter(|_| is_filled)
         };
         let path = self.folder.join(table);
         let file = if self.parquet {

@@ -6,10 +6,11 @@ use foldhash::{HashMap, HashSet};
 use medveil_deid_core::job::Job;
 use medveil_errors::Message;
 use medveil_identifiers::code::calendar::Date;
+use medveil_identifiers::value::DateFormat;
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 
-use super::output::Output;
+use super::output::{BIRTH, Output};
 use super::site::Site;
 use crate::mapper::FROM_EHR;
 use crate::model::{Domain, PERSON_ID};
@@ -40,6 +41,8 @@ pub(super) struct Persons {
 struct Person {
     id: u32,
     pseudonym: Box<str>,
+    /// That of the first site that has released one.
+    birth: Option<Date>,
     /// What each of the person's sites has released, in the order of the sites.
     views: Vec<View>,
     /// The stated periods of observation, and the one that the events give.
@@ -89,19 +92,21 @@ impl Persons {
         if !self.are_linked {
             self.positions.clear();
         }
-        let columns = [&[PERSON_ID][..], &DEMOGRAPHICS].concat();
-        let mut views = Vec::<(Box<str>, View)>::new();
+        let columns = [&[PERSON_ID][..], &DEMOGRAPHICS, &BIRTH[..1]].concat();
+        let mut views = Vec::<(Box<str>, View, Option<Date>)>::new();
         site.each_row(Domain::Person, &columns, job, &mut |row| {
             if !row[0].is_empty() {
                 let values = std::array::from_fn(|at| row[at + 1].parse().unwrap_or(0));
-                views.push((row[0].into(), View { site: site.number, values }));
+                let birth = DateFormat::default().day(row[1 + DEMOGRAPHICS.len()]).ok();
+                views.push((row[0].into(), View { site: site.number, values }, birth));
             }
             Ok(())
         })?;
         // Each delivery has another order of rows, which must not decide between colliding ids.
         views.sort_by(|a, b| a.0.cmp(&b.0));
-        for (pseudonym, view) in views {
-            self.add_view(&pseudonym, view);
+        for (pseudonym, view, birth) in views {
+            let at = self.add_view(&pseudonym, view);
+            self.all[at].birth = self.all[at].birth.or(birth);
         }
         Ok(())
     }
@@ -170,7 +175,8 @@ impl Persons {
 
     /// Writes the tables `person`, `death` and `observation_period`.
     pub(super) fn write(&self, output: &Output<'_>) -> Result<(), Message> {
-        let columns = [&[PERSON_ID, "care_site_id", "person_source_value"][..], &DEMOGRAPHICS];
+        let columns =
+            [&[PERSON_ID, "care_site_id", "person_source_value"][..], &DEMOGRAPHICS, &BIRTH];
         let mut persons = output.table("person", &columns.concat())?;
         let mut deaths = output.table(
             "death",
@@ -188,7 +194,10 @@ impl Persons {
         for person in &self.all {
             let (id, site) = (person.id.to_string(), person.views[0].site.to_string());
             let [sex, year, race, ethnicity] = [0, 1, 2, 3].map(|at| person.agreed(at).to_string());
-            persons.write(&[&id, &site, &person.pseudonym, &sex, &year, &race, &ethnicity])?;
+            let parts = |day: Date| [day.to_iso(), day.month().to_string(), day.day().to_string()];
+            let [birth, month, day] = person.birth.map(parts).unwrap_or_default();
+            let known: [&str; 7] = [&id, &site, &person.pseudonym, &sex, &year, &race, &ethnicity];
+            persons.write(&[&known[..], &[&birth, &month, &day]].concat())?;
             if let Some((day, [concept, code, source])) = person.deaths.iter().max() {
                 deaths.write(&[&id, &day.to_iso(), FROM_EHR, concept, code, source])?;
             }

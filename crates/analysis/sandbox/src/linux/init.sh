@@ -10,6 +10,12 @@ done
 # If the machine runs out of memory, the kernel ends the script before any service.
 echo 1000 >/proc/self/oom_score_adj
 
+# In a user namespace of its own, a script could mount memory without limit.
+if unshare --user true 2>/dev/null; then
+  echo "the sandbox could make user namespaces" >&2
+  exit 1
+fi
+
 # The host sends a line once all inputs are complete.
 read -r && echo ready || exit 1
 
@@ -28,10 +34,12 @@ fi
 shopt -s nullglob dotglob
 [[ ! -L output ]] && cd output || exit 0
 for name in *; do
+  room=MEDVEIL_OUTPUT_BYTES
+  [[ $name != *.rows ]] || room=MEDVEIL_ROWS_BYTES
   if [[ -L $name || ! -f $name || ! -r $name ]]; then
     printf '%s\0other\0' "$name"
-  elif size=$(stat --format %s "./$name") && ((size <= MEDVEIL_OUTPUT_BYTES)); then
-    ((MEDVEIL_OUTPUT_BYTES -= size))
+  elif size=$(stat --format %s "./$name") && ((size <= ${!room})); then
+    printf -v "$room" %d $((${!room} - size))
     printf '%s\0%s\0' "$name" "$size"
     cat "./$name"
   else

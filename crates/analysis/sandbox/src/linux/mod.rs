@@ -14,16 +14,18 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use rustix::io::{FdFlags, fcntl_setfd};
-use rustix::process::{Pid, Signal, getuid, kill_process};
+use rustix::process::{Pid, Resource, Rlimit, Signal, getrlimit, getuid, kill_process, setrlimit};
 
+use crate::diagnosis::unavailable;
 use crate::{Finished, Input, Outcome, Sandbox, SandboxError};
 
 pub(crate) fn run(
     sandbox: &Sandbox,
     command: &[&str],
-    inputs: Vec<Input<'_>>,
+    mut inputs: Vec<Input<'_>>,
     cancelled: &AtomicBool,
 ) -> Result<Finished, SandboxError> {
+    inputs.extend(names());
     let (mut process, Pipes { feeds, log, mut replies }) = spawn(sandbox, command, &inputs)?;
 
     // Until the sandbox is ready no script has run, so its log is safe to show.
@@ -31,8 +33,7 @@ pub(crate) fn run(
         Ok(()) => {}
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {
             drop(process);
-            let reason = String::from_utf8_lossy(&replies::log(log)?).trim().to_owned();
-            return Err(SandboxError::Unavailable(reason));
+            return Err(unavailable(String::from_utf8_lossy(&replies::log(log)?).trim()));
         }
         Err(error) => return Err(error.into()),
     }
@@ -51,6 +52,23 @@ pub(crate) fn run(
         };
         Ok(Finished { outcome, log, outputs })
     })
+}
+
+/// The files without which packages find neither their user nor `localhost`. The host's own would
+/// name its people and machines.
+fn names() -> [Input<'static>; 3] {
+    let user = user();
+    let texts = [
+        ("/etc/passwd", format!("script:x:{user}:{user}::/tmp:/bin/false\n")),
+        ("/etc/group", format!("script:x:{user}:\n")),
+        ("/etc/hosts", "127.0.0.1 localhost enclave\n".to_owned()),
+    ];
+    texts.map(|(path, text)| Input { path: path.into(), content: Box::new(io::Cursor::new(text)) })
+}
+
+/// The kernel exempts root from the limit on processes, so no script runs as root.
+fn user() -> u32 {
+    if getuid().is_root() { NOBODY } else { getuid().as_raw() }
 }
 
 /// Bubblewrap. Once this is dropped, every process of the sandbox has ended.
@@ -75,6 +93,13 @@ fn spawn(
 
     // One sandbox must not inherit another's pipes. The guard outlives the inheritable ends.
     let _alone = SPAWNING.lock().unwrap_or_else(PoisonError::into_inner);
+    // Each table takes a pipe, and a soft limit may be as low as 256 open files.
+    let most = getrlimit(Resource::Nofile);
+    let needed = 2 * inputs.len() as u64 + SPARE_FILES;
+    if most.current.is_some_and(|current| current < needed) {
+        let current = Some(most.maximum.map_or(needed, |maximum| maximum.min(needed)));
+        setrlimit(Resource::Nofile, Rlimit { current, ..most }).map_err(io::Error::from)?;
+    }
     let (sources, feeds): (Vec<_>, Vec<_>) =
         inputs.iter().map(|_| io::pipe()).collect::<io::Result<_>>()?;
     let (info, info_writer) = io::pipe()?;
@@ -84,15 +109,15 @@ fn spawn(
     }
 
     let files = inputs.iter().map(|input| input.path.as_str()).zip(&sources);
-    let mut bubblewrap = command::bubblewrap(sandbox, files, &info_writer);
+    let mut bubblewrap = command::bubblewrap(sandbox, user(), files, &info_writer);
     if getuid().is_root() {
-        // The kernel exempts root from the limit on processes.
         bubblewrap.uid(NOBODY).gid(NOBODY);
         std::os::unix::fs::fchown(&log_writer, Some(NOBODY), None)?;
     }
     bubblewrap.args(command).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log_writer);
+    let program = bubblewrap.get_program().display().to_string();
     let mut child =
-        bubblewrap.spawn().map_err(|error| SandboxError::Unavailable(format!("bwrap: {error}")))?;
+        bubblewrap.spawn().map_err(|error| unavailable(&format!("{program}: {error}")))?;
     drop(info_writer);
 
     let replies = child.stdout.take().expect("the output is piped");
@@ -148,6 +173,7 @@ impl Drop for Process {
 }
 
 const NOBODY: u32 = 65_534;
+const SPARE_FILES: u64 = 256;
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// A sandbox cannot be measured while it exits. One that hides for longer is stopped.
 const EXIT_TIME: Duration = Duration::from_secs(30);

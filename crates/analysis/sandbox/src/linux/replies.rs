@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead, BufReader, Read};
 
-use crate::{MAX_OUTPUT_BYTES, MAX_OUTPUTS, Outcome, Output, Unread};
+use crate::{MAX_OUTPUT_BYTES, MAX_OUTPUTS, MAX_ROWS_BYTES, Outcome, Output, ROWS_ENDING, Unread};
 
 /// Waits for the line that precedes the script's start.
 pub(super) fn ready(replies: &mut impl Read) -> io::Result<()> {
@@ -33,7 +33,7 @@ pub(super) fn outputs(replies: impl Read) -> Option<(Outcome, Vec<Output>)> {
         _ => Outcome::Failed,
     };
 
-    let (mut outputs, mut room) = (Vec::new(), MAX_OUTPUT_BYTES);
+    let (mut outputs, mut rooms) = (Vec::new(), [MAX_OUTPUT_BYTES, MAX_ROWS_BYTES]);
     while let Some(name) = field(&mut replies) {
         if outputs.len() == MAX_OUTPUTS {
             return Some((Outcome::TooManyOutputs, Vec::new()));
@@ -43,7 +43,8 @@ pub(super) fn outputs(replies: impl Read) -> Option<(Outcome, Vec<Output>)> {
             "large" => Err(Unread::TooLarge),
             size => {
                 let size: usize = size.parse().ok()?;
-                room = room.checked_sub(size as u64)?;
+                let room = &mut rooms[usize::from(name.ends_with(ROWS_ENDING))];
+                *room = room.checked_sub(size as u64)?;
                 let mut bytes = vec![0; size];
                 replies.read_exact(&mut bytes).ok()?;
                 Ok(bytes)

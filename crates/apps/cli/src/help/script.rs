@@ -31,6 +31,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("title", "脚本计算的内容"),
         ],
     ),
+    ("script cancel", &[("about", "取消一次运行"), RUN]),
     ("script list", &[("about", "列出运行记录")]),
     (
         "script review",
@@ -55,6 +56,7 @@ pub(super) const TEXTS: &[Texts] = &[
         &[
             ("about", "启动托管方的运行程序：获取各项目的数据并运行其脚本"),
             ("folder", "存放加密的研究及其密钥的文件夹"),
+            ("time_zone", "各医院所在的时区，如 Asia/Shanghai；脚本读到的时间均按该时区表示"),
             ("epsilon", "模拟表的隐私预算；取值越大，能显示的少见类别越多"),
             ("load", "只载入该项目的数据；供运行程序自行调用"),
         ],

@@ -11,6 +11,7 @@ use medveil_platform::{paths, private};
 use medveil_run::key_file;
 use medveil_run::recipients::{Accounts, Answer, Disclosure, Kind, with_subfolders};
 use medveil_steward::command::{now, read_key, recipients};
+use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use medveil_words::Words;
 
@@ -32,7 +33,7 @@ pub(super) struct Recipient {
 
 impl Recipient {
     /// Waits for the recipient's turn, and refuses it if its account is incomplete.
-    pub(super) fn open(args: &RunJobArgs) -> Result<Recipient, Failure> {
+    pub(super) fn open(args: &RunJobArgs, console: &Console) -> Result<Recipient, Failure> {
         let (key_file, master) = owners_key(args.key.as_deref())?;
         let accounts = recipients::open(&key_file, &master)?;
         let given = args.recipient_name.clone();
@@ -47,8 +48,11 @@ impl Recipient {
 
         // Another run may have added to the accounts while this one has waited.
         let turn = Told::lock(&folders[0]).map_err(failed)?;
-        let accounts = recipients::open(&key_file, &master)?;
+        let mut accounts = recipients::open(&key_file, &master)?;
         accounts.check_answers(name.as_deref()).map_err(Failure::refusal)?;
+        if accounts.of(name.as_deref()).any(|entry| entry.hosted().is_some()) {
+            recipients::enter_outputs(&mut accounts, console)?;
+        }
 
         let key = accounts.answer_key();
         let mut recipient =

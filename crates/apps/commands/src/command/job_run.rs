@@ -40,7 +40,7 @@ pub(super) fn run(
     console: &Console,
 ) -> Result<(), Failure> {
     let query = super::job::read(&args.question)?;
-    let mut recipient = Recipient::open(args)?;
+    let mut recipient = Recipient::open(args, console)?;
     let earlier = recipient.answers();
     if args.recipient_name.is_some() && args.key.is_none() {
         console.warn(console.text(

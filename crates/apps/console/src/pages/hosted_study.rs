@@ -75,6 +75,10 @@ async fn decide(
     Path((id, number)): Path<(String, u32)>,
     form: Form,
 ) -> Result<Response, Fault> {
+    if form.get("decision") == "cancel" {
+        ask::<Run>(&visit, &id, Question::Cancel(number)).await?;
+        return Ok(Redirect::to(&run_path(&id, number)).into_response());
+    }
     if form.get("decision") != "approve" {
         let reason = form.get("reason").to_owned();
         ask::<Status>(&visit, &id, Question::Refuse { run: number, reason }).await?;

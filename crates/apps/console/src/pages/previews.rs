@@ -52,7 +52,9 @@ pub(super) async fn before_voting(
     let host = super::hosting::holder(visit, request).await.ok();
     let handover = Handover::for_request(visit, names, request, host);
     let previews = previews.unwrap_or_default();
+    let hosting = super::hosting::find(visit, request.ask.contract).await.ok().flatten();
     html! {
+        @if let Some(hosting) = &hosting { (super::hosting::terms(visit, hosting)) }
         (section(visit, names, &previews, terms, &handover, false))
         (super::recipients::section(visit, &previews.accounts))
     }

@@ -239,7 +239,12 @@ impl Accounts {
 
     /// The key of the patients' fingerprints in the record of the answers, and of their noise.
     pub fn answer_key(&self) -> Prf {
-        Study::new(&self.key, "answers", Suite::International, None).prf(&["patients"])
+        Prf::new(Suite::International, &self.answer_secret())
+    }
+
+    /// The bytes of that key, for a hosted study to store.
+    pub fn answer_secret(&self) -> [u8; 32] {
+        *Study::new(&self.key, "answers", Suite::International, None).subkey(&["patients"])
     }
 
     /// The patients whose records a recipient has, one roll for each study.

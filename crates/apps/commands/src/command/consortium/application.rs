@@ -213,6 +213,7 @@ pub(super) fn read(args: &ReadArgs, console: &Console) -> Result<(), Failure> {
     } else {
         let status = labels::REQUEST.label(status, console);
         console.print(format_args!("request/{id} ({}): {status}", request.organisation))?;
+        super::contract::host::note(signer.client(), request.ask.contract, console)?;
         print(&dossier, console)?;
         let lines = previews::lines(signer.client(), &previews, false, console);
         if !lines.is_empty() {

@@ -29,7 +29,8 @@ pub(super) fn name_recipient(study: &Study, args: &LoadArgs) -> Result<(), Failu
         )));
     }
     recipients::check_named(Some(&name))?;
-    let (accounts, id) = (recipients::open(key_file, &read_key(key_file)?)?, identity(study)?);
+    let (accounts, id) =
+        (recipients::open(key_file, &read_key(key_file)?)?, study.overview()?.identity());
     if study.is_entered()? && !accounts.of(Some(&name)).any(|entry| entry.id.starts_with(&id)) {
         return Err(Failure::refusal(message!(
             "study.recipient",
@@ -39,12 +40,13 @@ pub(super) fn name_recipient(study: &Study, args: &LoadArgs) -> Result<(), Failu
     }
     accounts.check_name(&name).map_err(Failure::refusal)?;
     accounts.check_answers(Some(&name)).map_err(Failure::refusal)?;
-    Ok(study.set_recipient(Recipient { name, key_file: absolute(key_file)? })?)
+    let (key_file, groups_key) = (absolute(key_file)?, Some(accounts.answer_secret()));
+    Ok(study.set_recipient(Recipient { name, key_file, groups_key })?)
 }
 
 /// Enters the patients of the latest delivery, and tells the reviewers what else the recipient has.
 pub(super) fn enter_delivery(study: &Study, folder: &Path) -> Result<(), Failure> {
-    let Some(Recipient { name, key_file }) = study.recipient()? else { return Ok(()) };
+    let Some(Recipient { name, key_file, .. }) = study.recipient()? else { return Ok(()) };
     if study.delivery()?.is_none() {
         return Ok(());
     }
@@ -65,7 +67,7 @@ pub(super) fn enter_delivery(study: &Study, folder: &Path) -> Result<(), Failure
     let _turn = Told::lock(&folders[0]).map_err(Failure::invalid)?;
     let mut accounts = recipients::open(&key_file, &key)?;
     accounts.check_answers(Some(&name)).map_err(Failure::refusal)?;
-    let (id, (number, patients)) = (identity(study)?, study.patients()?);
+    let (id, (number, patients)) = (study.overview()?.identity(), study.patients()?);
     let (told, others) = accounts.answers_at(Some(&name), None)?;
     let (entry, is_near) = Told::add_hosted(
         (&told, &others),
@@ -78,7 +80,7 @@ pub(super) fn enter_delivery(study: &Study, folder: &Path) -> Result<(), Failure
     let cohort = Some(accounts.cohort(patients.iter().map(|number| patient_key(number))));
     let (folder, patients) = (absolute(folder)?, patients.len() as u64);
     let hosted = Hosted { study: study.overview()?.name, folder, number, patients };
-    let mut entries = outputs(study, &name)?;
+    let mut entries = outputs(study, &name, &accounts)?;
     let entry = Disclosure::new(Some(name.clone()), now(), entry, Kind::Hosted(hosted));
     entries.push(Disclosure { cohort, ..entry });
     accounts.add_all(entries)?;
@@ -99,7 +101,10 @@ pub fn enter_outputs(accounts: &mut Accounts, console: &Console) -> Result<(), F
     }
     let mut entries = Vec::new();
     for (folder, name) in studies.into_values() {
-        match Study::open(&folder).map_err(Failure::from).and_then(|own| outputs(&own, &name)) {
+        match Study::open(&folder)
+            .map_err(Failure::from)
+            .and_then(|own| outputs(&own, &name, accounts))
+        {
             Ok(found) => entries.extend(found),
             // Its patients are in the account already, so nothing is judged without them.
             Err(_) => {
@@ -115,19 +120,25 @@ pub fn enter_outputs(accounts: &mut Accounts, console: &Console) -> Result<(), F
     Ok(accounts.add_all(entries)?)
 }
 
-fn outputs(study: &Study, recipient: &str) -> Result<Vec<Disclosure>, Failure> {
-    let (id, name) = (identity(study)?, study.overview()?.name);
+/// The entries for a study's released runs. The groups of patients behind their checked tables join
+/// the record of the recipient's answers at once.
+fn outputs(
+    study: &Study,
+    recipient: &str,
+    accounts: &Accounts,
+) -> Result<Vec<Disclosure>, Failure> {
+    if study.recipient()?.is_some_and(|own| own.groups_key.is_some()) {
+        let (told, _) = accounts.answers_at(Some(recipient), None)?;
+        Told::copy(&study.released_groups()?, &told, &accounts.answer_key())
+            .map_err(Failure::invalid)?;
+    }
+    let (id, name) = (study.overview()?.identity(), study.overview()?.name);
     let entry = |ReleasedRun { run, delivery, day, reviewers: approved_by }| {
         let (study, title, run) = (name.clone(), run.title, run.number);
         let kind = Kind::Outputs(Outputs { study, run, title, delivery, approved_by });
         Disclosure::new(Some(recipient.to_owned()), day, format!("{id}_run{run}"), kind)
     };
     Ok(study.released_runs()?.into_iter().map(entry).collect())
-}
-
-/// Begins the id of each entry of a study. Its name and its folder may change.
-fn identity(study: &Study) -> Result<String, Failure> {
-    Ok(format!("hosted{:.16}", study.overview()?.host_key))
 }
 
 fn absolute(path: &Path) -> Result<PathBuf, Failure> {

@@ -60,6 +60,21 @@ pub enum EnclaveCommand {
     },
     /// Try a script on the dummy tables, and queue it for the real ones
     Submit(SubmitArgs),
+    /// Take a run back
+    Cancel {
+        #[command(flatten)]
+        study: StudyFolder,
+        /// The run's number
+        run: u32,
+        /// A file with the access code of its author
+        #[arg(long, value_name = "FILE")]
+        code: PathBuf,
+    },
+    /// Test the sandbox, and load each installed package in it
+    Check {
+        /// A folder with a sandbox.toml [default: the default settings]
+        folder: Option<PathBuf>,
+    },
     /// Run the queued scripts, and hold their outputs
     Run(StudyFolder),
     /// List the runs
@@ -136,6 +151,9 @@ pub struct LoadArgs {
     /// The privacy budget of the dummy tables; a larger one shows rarer categories
     #[arg(long, default_value = "10")]
     pub epsilon: NonZeroU16,
+    /// The hospital's time zone, such as Asia/Shanghai; scripts get all times in it
+    #[arg(long, value_name = "ZONE")]
+    pub time_zone: Option<String>,
     /// Who gets the outputs, if it also gets releases or answers. The study remembers it
     #[arg(long, value_name = "NAME", requires = "key")]
     pub recipient_name: Option<String>,

@@ -24,6 +24,7 @@ pub(crate) const TEXTS: &[Texts] = &[
             ("schema", "源数据字典，须经 `medveil review --plan STUDY/plan.toml` 确认"),
             ("needs", "研究的变量清单 [默认：全部变量]"),
             ("epsilon", "模拟表的隐私预算；取值越大，能显示的少见类别越多"),
+            ("time_zone", "医院所在的时区，如 Asia/Shanghai；脚本读到的时间均按该时区表示"),
             ("recipient_name", "结果的接收方；如其另有发布或答复，请指定。研究会记住该名称"),
             ("key", "密钥文件，该接收方的台账保存在其旁边"),
         ],
@@ -53,6 +54,14 @@ pub(crate) const TEXTS: &[Texts] = &[
             ("files", "R 或 Python 脚本及其所需的文件"),
             ("title", "脚本计算的内容"),
             ("code", "存有研究者访问码的文件"),
+        ],
+    ),
+    ("enclave cancel", &[("about", "取消一次运行"), RUN, ("code", "存有作者访问码的文件")]),
+    (
+        "enclave check",
+        &[
+            ("about", "测试沙箱，并在其中逐一加载已安装的软件包"),
+            ("folder", "含 sandbox.toml 的文件夹 [默认：使用默认设置]"),
         ],
     ),
     ("enclave run", &[("about", "运行排队的脚本，结果留待审核")]),

@@ -1,7 +1,7 @@
 //! Describes a released table to the study, from its confirmed dictionary and the plan's actions.
 
-use medveil_deid_core::code::calendar::Order;
-use medveil_deid_core::csv::dialect::Dialect;
+use std::collections::{HashMap, HashSet};
+
 use medveil_deid_core::job::Counts;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::receipt::FileReceipt;
@@ -16,9 +16,15 @@ pub(super) fn table(
     model: &schema::Table,
     file: &FileReceipt,
     header: &[String],
-    dialect: Option<Dialect>,
 ) -> Result<Table, Failure> {
-    let columns: Vec<Column> = header.iter().map(|name| column(model, file, name)).collect();
+    // Of two entries with one name, the first counts.
+    let entries = model.columns.iter().zip(&file.rules).rev();
+    let entries = HashMap::<_, _>::from_iter(
+        entries.map(|(entry, rule)| (entry.name.as_str(), (entry, &*rule.action))),
+    );
+    let columns = Vec::from_iter(
+        header.iter().map(|name| column(model, entries.get(name.trim()).copied(), name)),
+    );
     let patient = position(header, model.patient.as_ref()).map(Link::Patient);
     let link = patient.or(position(header, model.through.as_ref()).map(Link::Through));
 
@@ -41,8 +47,7 @@ pub(super) fn table(
         link,
         columns,
         item: results.find_map(|column| position(header, column.of.as_ref())),
-        is_month_first: model.date_order.or(dialect.map(|it| it.around.dates))
-            == Some(Order::MonthFirst),
+        time_zone: None,
     })
 }
 
@@ -51,6 +56,7 @@ pub(super) fn inexact(model: &schema::Table, file: &FileReceipt, header: &[Strin
     // The receipt's counts are rounded, and take the values of withheld records for removed.
     let withheld = Counts { removed: file.dropped, ..Counts::default() };
     let withheld = RoundingSteps::of(file.input.records).counts(withheld).removed;
+    let header = HashSet::<_>::from_iter(header);
     let inexact = model.columns.iter().zip(&file.rules).filter(|(column, rule)| {
         let is_identifier = rule.action == PSEUDONYMIZE
             || column.kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
@@ -61,21 +67,21 @@ pub(super) fn inexact(model: &schema::Table, file: &FileReceipt, header: &[Strin
     inexact.map(|(column, _)| model.qualify(&column.name)).collect()
 }
 
-fn column(model: &schema::Table, file: &FileReceipt, name: &str) -> Column {
-    let mut entries = model.columns.iter().zip(&file.rules);
-    let Some((entry, rule)) = entries.find(|(entry, _)| entry.name == name.trim()) else {
+/// `entry` has the dictionary's entry, and the plan's action.
+fn column(model: &schema::Table, entry: Option<(&schema::Column, &str)>, name: &str) -> Column {
+    let Some((entry, action)) = entry else {
         return Column { name: name.to_owned(), values: Values::Text, ..Column::default() };
     };
     let fixed = entry.kind.filter(|kind| matches!(kind, Kind::Sex | Kind::Ethnicity));
     Column {
         name: name.to_owned(),
-        values: values(entry, &rule.action),
+        values: values(entry, action),
         key: entry.key.clone(),
         is_primary: entry.primary,
-        label: None,
         fixed_trait: fixed
             .map(|_| model.qualify(name))
             .map(|own| entry.fact.clone().unwrap_or(own)),
+        ..Column::default()
     }
 }
 

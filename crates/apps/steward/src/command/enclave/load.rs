@@ -4,7 +4,9 @@ use std::fs::File;
 use std::io::{self, BufReader};
 use std::path::Path;
 
-use medveil_enclave::{Extract, Register, csv, memory_folder, plan};
+use medveil_enclave::{
+    Extract, Format, Loaded, Register, Table, Values, csv, memory_folder, plan, qualified_name,
+};
 use medveil_run::{Released, Run, RunOptions};
 use medveil_schema::Schema;
 use medveil_words::words;
@@ -31,7 +33,7 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     let dictionary = medveil_run::name_all_tables(&load_schema(Some(&args.schema))?);
     let (released, register) =
         deidentify(args, (dictionary.clone(), register), [&release, &crosswalk], console)?;
-    let mut plain = PlainTables::new(plain);
+    let mut plain = PlainTables::new(plain, args.time_zone.clone());
     plain.kept_names = kept_names::find(&study.tables()?, &released.receipt, &dictionary);
     plain.dictionary = dictionary;
     plain.import("", &release, &released.receipt)?;
@@ -39,8 +41,10 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     let patients = patients(&crosswalk).map_err(Failure::invalid)?;
     let (tables, inexact) = (plain.tables.clone(), plain.inexact.clone());
     let releases = [].into();
-    let extract = Extract { tables, source: &plain, patients, register, inexact, releases };
-    let delivery = study.load(extract, args.epsilon)?;
+    let (notation, flow) = (std::mem::take(&mut plain.notation), None);
+    let extract =
+        Extract { tables, source: &plain, notation, flow, patients, register, inexact, releases };
+    let Loaded { delivery, changed } = study.load(extract, args.epsilon)?;
     account::enter_delivery(&study, &args.study.path)?;
 
     extract_summary::records(&released, true, console);
@@ -50,6 +54,7 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
             console.text("Values were changed or removed in: ", "以下变量有取值被改动或删除：");
         console.warn(format_args!("{label}{}", console.list(&delivery.inexact, 40)));
     }
+    print_types(&study.tables()?, &changed, console);
     let overview = study.overview()?;
     let summary = words!(
         "Delivery {} is encrypted, without any patient who has withdrawn. The dummy tables show \
@@ -62,6 +67,36 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     );
     note(console, &summary);
     Ok(())
+}
+
+/// Says what a load has done to the types of columns.
+pub fn print_types(tables: &[Table], changed: &[String], console: &Console) {
+    let columns = tables.iter().flat_map(|table| table.columns.iter().map(move |it| (table, it)));
+    let qualifiers = columns.clone().filter(|(_, column)| column.values == Values::Qualifier);
+    let qualifiers =
+        Vec::from_iter(qualifiers.map(|(table, it)| qualified_name(&table.file, &it.name)));
+    if !qualifiers.is_empty() {
+        let label = console.text(
+            "What stands beside a number or a date, such as `<`, is in: ",
+            "数值或日期之外的内容（如 `<`）已移至：",
+        );
+        console.wrapped(format!("{label}{}", console.list(&qualifiers, 40)));
+    }
+    if columns.clone().any(|(table, it)| it.format == Format::Instant && table.time_zone.is_none())
+    {
+        console.warn(console.text(
+            "scripts get these times in UTC, where a day may not be the hospital's; give --time-zone",
+            "脚本读到的是 UTC 时间，其日期可能与医院当地不同；请指定 --time-zone",
+        ));
+    }
+    if !changed.is_empty() {
+        let label = console.text(
+            "queued scripts are stopped, and researchers need the new kit, because these columns \
+             are gone or have another type: ",
+            "以下各列已不存在或类型已变，排队中的脚本已中止，研究者需重新下载模拟表：",
+        );
+        console.warn(format_args!("{label}{}", console.list(changed, 40)));
+    }
 }
 
 /// The pseudonyms never leave, so their key is used once and forgotten.

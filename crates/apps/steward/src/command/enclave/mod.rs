@@ -8,6 +8,7 @@ mod layout;
 mod load;
 mod plain_tables;
 pub mod runs;
+mod self_test;
 
 use std::fs;
 use std::path::{Component, Path};
@@ -18,6 +19,7 @@ use medveil_words::{Words, words};
 
 pub use self::args::EnclaveCommand;
 use self::args::StudyFolder;
+pub use self::load::print_types;
 pub use self::plain_tables::PlainTables;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -38,11 +40,16 @@ pub fn run(command: EnclaveCommand, console: &Console) -> Result<(), Failure> {
         EnclaveCommand::Serve { study, port } => serve(study.open()?, port, console),
         EnclaveCommand::Kit { study, out } => write(&out, console, || Ok(study.open()?.kit()?)),
         EnclaveCommand::Submit(args) => runs::submit(&args, console),
+        EnclaveCommand::Cancel { study, run, code } => {
+            runs::cancel(&study.open()?, run, &code, console)
+        }
+        EnclaveCommand::Check { folder } => self_test::run(folder.as_deref(), console),
         EnclaveCommand::Run(study) => runs::run_queue(&study.open()?, console),
         EnclaveCommand::Status { study, json } => runs::status(&study.open()?, json, console),
         EnclaveCommand::Review(args) => runs::review(args, console),
         EnclaveCommand::Fetch { study, run, out } => {
-            write(&out, console, || Ok(study.open()?.results(run)?))
+            let study = study.open()?;
+            runs::write_results(&out, study.results(run)?, &study.submission(run)?, console)
         }
         EnclaveCommand::Verify { folder, host } => verify(&folder, &host, console),
         EnclaveCommand::Withdraw { study, list, show } => {
@@ -77,7 +84,13 @@ fn create(folder: &Path, name: &str, purpose: &str, console: &Console) -> Result
     match study.runtimes() {
         Ok(runtimes) => {
             let found = Vec::from_iter(runtimes.into_iter().map(|it| it.version)).join(", ");
-            note(console, &words!("The sandbox works, with {found}.", "沙箱可用：{found}。"));
+            note(
+                console,
+                &words!(
+                    "The sandbox works, with {found}. `medveil enclave check` tests their packages.",
+                    "沙箱可用：{found}。可用 `medveil enclave check` 测试各软件包。"
+                ),
+            );
         }
         Err(error) => console.warn(error.to_message().in_language(console.language())),
     }

@@ -9,11 +9,11 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::receipt::Receipt;
-use medveil_enclave::{Link, Source, Table, csv};
+use medveil_enclave::{Link, Notation, Source, Table, csv};
 use medveil_errors::{Coded, io_error, message};
 use medveil_run::Format;
 use medveil_scratch::{Content, Spool};
-use medveil_table::{Encoding, Hints, Job};
+use medveil_table::{Encoding, Hints, Job, ParquetRecords, parquet_record};
 
 use super::kept_names::stem;
 use super::layout;
@@ -25,6 +25,7 @@ pub struct PlainTables {
     pub tables: Vec<Table>,
     /// The variables that differ from the source.
     pub inexact: Vec<String>,
+    pub notation: Notation,
     /// The source dictionary, if it is at hand. Receipts leave out its labels.
     pub(super) dictionary: medveil_schema::Schema,
     /// The names that the study has for some files of the release.
@@ -32,11 +33,12 @@ pub struct PlainTables {
 }
 
 impl PlainTables {
-    pub fn new(folder: PathBuf) -> Self {
+    pub fn new(folder: PathBuf, time_zone: Option<String>) -> Self {
         Self {
             folder,
             tables: Vec::new(),
             inexact: Vec::new(),
+            notation: Notation { time_zone, ..Notation::default() },
             dictionary: medveil_schema::Schema::default(),
             kept_names: BTreeMap::new(),
         }
@@ -53,7 +55,9 @@ impl PlainTables {
         let schema = receipt.schema().unwrap_or_default();
         let order = schema.parents_first().map_err(Failure::invalid)?;
         let mut files = Vec::from_iter(&receipt.files);
-        files.sort_by_key(|file| order.iter().position(|model| model.file == file.path));
+        let places =
+            BTreeMap::from_iter(order.iter().zip(0..).map(|(model, at)| (&model.file, at)));
+        files.sort_by_key(|file| places.get(&file.path));
 
         for file in files {
             let dialect = Dialect::from_description(&file.format);
@@ -78,11 +82,20 @@ impl PlainTables {
             };
             let header = header.map_err(|error| Failure::invalid(error.located(&file.path)))?;
 
+            let dates = model.date_order.or(dialect.map(|it| it.around.dates)).unwrap_or_default();
+            self.notation.date_orders.insert(name.clone(), dates);
+            if is_parquet {
+                let zones = zones(&release.join(&file.path));
+                let zones = zones.map_err(|error| Failure::invalid(error.located(&file.path)))?;
+                let zones = zones.into_iter().map(|(column, zone)| ((name.clone(), column), zone));
+                self.notation.zones.extend(zones);
+            }
+
             let detailed = file.detailed(&receipt.files);
-            let mut table =
-                Table { file: name, ..layout::table(model, detailed, &header, dialect)? };
+            let mut table = Table { file: name, ..layout::table(model, detailed, &header)? };
+            let labels = self.labels(&file.path);
             for (at, column) in table.columns.iter_mut().enumerate() {
-                column.label = self.label(&file.path, column.name.trim());
+                column.label = labels.get(column.name.trim()).map(|label| (*label).to_owned());
                 column.key = if is_linked && table.link == Link::Patient(at) {
                     Some(LINKED_PATIENT.to_owned())
                 } else {
@@ -108,11 +121,15 @@ impl PlainTables {
         self.inexact.dedup();
     }
 
-    fn label(&self, file: &str, column: &str) -> Option<String> {
+    /// The labels of a table's columns, by their names.
+    fn labels(&self, file: &str) -> BTreeMap<&str, &str> {
         let mut entries = self.dictionary.tables().iter();
         let named = entries.find(|entry| entry.name.as_deref() == Some(stem(file)));
-        let table = named.or_else(|| self.dictionary.table(file))?;
-        table.columns[table.position(column)?].label.clone()
+        let columns =
+            named.or_else(|| self.dictionary.table(file)).into_iter().flat_map(|it| &it.columns);
+        columns
+            .filter_map(|column| Some((column.name.as_str(), column.label.as_deref()?)))
+            .collect()
     }
 
     /// `2024/visits.csv` for `2024/visits.xlsx`, unless another table has that name.
@@ -182,6 +199,21 @@ impl Source for PlainTables {
     fn open(&self, file: &str) -> io::Result<Box<dyn BufRead + '_>> {
         Ok(Box::new(BufReader::new(File::open(self.folder.join(file))?)))
     }
+}
+
+/// The zone of each column of a Parquet table that has one. Its texts are clock times in that zone.
+fn zones(table: &Path) -> io::Result<Vec<(String, String)>> {
+    // All parts of a table have the same types.
+    if table.is_dir() {
+        let part = fs::read_dir(table)?.next().transpose()?;
+        return part.map_or(Ok(Vec::new()), |part| zones(&part.path()));
+    }
+    let header = ParquetRecords::open(File::open(table)?, 0).map_err(io_error)?.header();
+    let zone = |(name, own): (&str, &str)| {
+        let (_, zone) = own.strip_prefix("timestamp(")?.strip_suffix(')')?.split_once(", ")?;
+        Some((name.to_owned(), zone.to_owned()))
+    };
+    Ok(parquet_record::columns(&header).into_iter().flatten().filter_map(zone).collect())
 }
 
 /// A character of GB 18030 may contain the byte of a delimiter, but never that of a line end.

@@ -1,10 +1,14 @@
 //! Submitting, running and reviewing at the host's own terminal.
 
+use std::path::Path;
 use std::sync::atomic::Ordering;
 
-use medveil_enclave::check::{Block, has_small_count};
-use medveil_enclave::{Decision, Held, Holdings, Run, Script, Status, Study, Submission, report};
+use medveil_enclave::check::Checked;
+use medveil_enclave::{
+    Decision, Files, Held, Holdings, Run, Script, Status, Study, Submission, report,
+};
 use medveil_errors::message;
+use medveil_words::Words;
 use serde_json::json;
 
 use super::args::{ReviewArgs, SubmitArgs};
@@ -27,7 +31,13 @@ pub fn print_trial(run: &Run, trial: &Submission, console: &Console) -> Result<(
     let outcome = report::outcome(trial.outcome).in_language(console.language());
     console.note(format_args!("{}{outcome}", trial.log));
     for (name, block) in &trial.blocked {
-        console.warn(blocked(name, *block, console));
+        console.warn(blocked(name, &block.reason().into(), console));
+    }
+    for (name, fault) in &trial.faults {
+        console.warn(blocked(name, fault, console));
+    }
+    for (name, text) in &trial.tables {
+        console.note(format_args!("== {name}\n{}", text.trim_end()));
     }
     print_run(run, console)?;
     if run.status == Status::TrialFailed {
@@ -37,6 +47,35 @@ pub fn print_trial(run: &Run, trial: &Submission, console: &Console) -> Result<(
              have missing values)",
             "脚本未进入队列；请修改后重新提交（模拟表的任何变量都可能有缺失值）"
         )));
+    }
+    Ok(())
+}
+
+pub(super) fn cancel(
+    study: &Study,
+    run: u32,
+    code: &Path,
+    console: &Console,
+) -> Result<(), Failure> {
+    let author = study.sign_in(&text_file::read(code)?)?;
+    print_run(&study.cancel(&author, run)?, console)
+}
+
+/// Writes the results of a run, and names the outputs that they lack.
+pub fn write_results(
+    out: &Path,
+    results: Files,
+    trial: &Submission,
+    console: &Console,
+) -> Result<(), Failure> {
+    let withheld = trial.withheld(&results);
+    super::write(out, console, || Ok(results))?;
+    for name in withheld {
+        console.warn(format_args!(
+            "{}{}",
+            printable(name),
+            report::WITHHELD.in_language(console.language())
+        ));
     }
     Ok(())
 }
@@ -88,7 +127,9 @@ pub fn print_held(script: &Script, held: &Held, console: &Console) -> Result<(),
         lines(text).try_for_each(|line| console.print(format_args!("  {line}")))?;
     }
     console.print(report::outcome(held.outcome).in_language(console.language()))?;
-    console.print(console.text("! marks numbers from 1 to 9", "! 表示该行含 1 至 9 的数字"))?;
+    console.print(
+        console.text("! marks what may count 1 to 9 patients", "! 表示该行可能涉及 1 至 9 名患者"),
+    )?;
     if !held.other_disclosures().is_empty() {
         console.print(Holdings::TITLE.in_language(console.language()))?;
     }
@@ -101,23 +142,38 @@ pub fn print_held(script: &Script, held: &Held, console: &Console) -> Result<(),
     if !held.changes.is_empty() {
         console.print(console.text("~ marks lines that have changed", "~ 表示该行已发生变化"))?;
     }
-    for output in &held.outputs {
-        match &output.content {
-            Err(block) => console.print(blocked(&output.name, *block, console))?,
-            Ok(text) => {
-                let warning = console.text(": has values of single patients", "：含单个患者的取值");
-                let warning = if output.lists_values { warning } else { "" };
-                console.print(format_args!("== {}{warning}", output.name))?;
-                for line in lines(text) {
-                    let mark = match (held.is_changed(&output.name, line), has_small_count(line)) {
-                        (true, _) => '~',
-                        (false, true) => '!',
-                        (false, false) => ' ',
-                    };
-                    console.print(format_args!("{mark} {line}"))?;
-                }
-            }
+    for (is_computed, title) in [(true, Checked::COMPUTED), (false, Checked::WRITTEN)] {
+        let outputs =
+            Vec::from_iter(held.outputs.iter().filter(|it| it.computed.is_some() == is_computed));
+        if !outputs.is_empty() {
+            console.print(format_args!("== {} ==", title.in_language(console.language())))?;
         }
+        outputs.into_iter().try_for_each(|output| print_output(output, held, console))?;
+    }
+    Ok(())
+}
+
+fn print_output(output: &Checked, held: &Held, console: &Console) -> Result<(), Failure> {
+    if let Some(obstacle) = output.obstacle() {
+        return console.print(blocked(&output.name, &obstacle, console));
+    }
+    let language = console.language();
+    let warnings =
+        Vec::from_iter(output.warnings().iter().map(|it| it.in_language(language).to_owned()));
+    let separator = if warnings.is_empty() { "" } else { console.text(": ", "：") };
+    console.print(format_args!("== {}{separator}{}", output.name, warnings.join("; ")))?;
+    if let Some(derivation) = output.derivation() {
+        console.print(format_args!("  ({})", derivation.in_language(language)))?;
+    }
+
+    let text = output.content.as_deref().unwrap_or_default();
+    for (whole, is_marked) in text.lines().zip(output.marked_lines()) {
+        let mark = match (held.is_changed(&output.name, whole), is_marked) {
+            (true, _) => '~',
+            (false, true) => '!',
+            (false, false) => ' ',
+        };
+        whole.split('\r').try_for_each(|line| console.print(format_args!("{mark} {line}")))?;
     }
     Ok(())
 }
@@ -127,8 +183,8 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
     text.lines().flat_map(|line| line.split('\r'))
 }
 
-fn blocked(name: &str, block: Block, console: &Console) -> String {
-    let reason = block.reason().in_language(console.language());
+fn blocked(name: &str, reason: &Words, console: &Console) -> String {
+    let reason = printable(reason.in_language(console.language()));
     format!("{}{}{reason}", printable(name), console.text(" is blocked. ", " 被拦截："))
 }
 

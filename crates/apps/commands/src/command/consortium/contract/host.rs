@@ -70,8 +70,12 @@ pub(super) fn check(
     Ok(is_hosted)
 }
 
-/// Tells an owner who will see its records.
-pub(super) fn note(client: &Client, id: ContractId, console: &Console) -> Result<(), Failure> {
+/// Tells an owner or a committee who will see the records.
+pub(in crate::command::consortium) fn note(
+    client: &Client,
+    id: ContractId,
+    console: &Console,
+) -> Result<(), Failure> {
     if let Some(Hosting { host, .. }) = read(client, id, console)? {
         console.note(console.say(
             format!("this contract is hosted: {host} gets the records, and names the reviewers"),

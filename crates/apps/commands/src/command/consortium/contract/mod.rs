@@ -10,7 +10,7 @@
 
 mod assumptions;
 mod extend;
-mod host;
+pub(super) mod host;
 mod plan;
 mod policy;
 mod preview;

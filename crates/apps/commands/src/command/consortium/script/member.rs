@@ -8,7 +8,7 @@ use medveil_enclave::{EnclaveError, RunView, Script, Status};
 use medveil_ledger::action::RunApprove;
 use medveil_ledger::{ContractId, Digest, RequestId};
 use medveil_protocol::{RequestRecord, RunnerMessage, build, paths};
-use medveil_steward::command::enclave::runs::{print_held, print_run, print_trial};
+use medveil_steward::command::enclave::runs::{print_held, print_run, print_trial, write_results};
 use medveil_steward::command::enclave::write;
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
@@ -54,6 +54,10 @@ impl<'a> Connection<'a> {
         print_trial(&view.run, &view.submission, self.console)
     }
 
+    pub(super) fn cancel(&self, run: u32) -> Result<(), Failure> {
+        print_run(&self.ask(&Question::Cancel(run))?, self.console)
+    }
+
     pub(super) fn list(&self, as_json: bool) -> Result<(), Failure> {
         let home: Home = self.ask(&Question::Home)?;
         if as_json {
@@ -85,11 +89,11 @@ impl<'a> Connection<'a> {
     }
 
     pub(super) fn fetch(&self, run: u32, out: &Path) -> Result<(), Failure> {
-        let RunView { results, .. } = self.ask(&Question::Run(run))?;
+        let RunView { results, submission, .. } = self.ask(&Question::Run(run))?;
         if results.is_empty() {
             return Err(EnclaveError::NotReleased(run).into());
         }
-        write(out, self.console, || Ok(results))
+        write_results(out, results, &submission, self.console)
     }
 
     fn ask<T: DeserializeOwned>(&self, question: &Question) -> Result<T, Failure> {

@@ -55,6 +55,13 @@ pub enum ScriptCommand {
         #[arg(long, value_name = "TEXT")]
         title: String,
     },
+    /// Take a run back
+    Cancel {
+        #[command(flatten)]
+        target: Target,
+        /// The run's number
+        run: u32,
+    },
     /// List the runs
     List {
         #[command(flatten)]
@@ -117,6 +124,9 @@ pub struct ServeArgs {
     /// The privacy budget of the dummy tables; a larger one shows rarer categories
     #[arg(long, default_value = "10")]
     epsilon: NonZeroU16,
+    /// The hospitals' time zone, such as Asia/Shanghai; scripts get all times in it
+    #[arg(long, value_name = "ZONE")]
+    time_zone: Option<String>,
     /// Only load this project's data; the runner starts itself with this
     #[arg(long, hide = true)]
     load: Option<RequestId>,
@@ -131,6 +141,7 @@ pub fn run(command: &ScriptCommand, console: &Console) -> Result<(), Failure> {
         ScriptCommand::Submit { target, files, title } => {
             Connection::new(target, console)?.submit(files, title)
         }
+        ScriptCommand::Cancel { target, run } => Connection::new(target, console)?.cancel(*run),
         ScriptCommand::List { target, json } => Connection::new(target, console)?.list(*json),
         ScriptCommand::Review { target, run, refuse: Some(reason), .. } => {
             Connection::new(target, console)?.refuse(*run, reason)

@@ -31,13 +31,15 @@ fn table(name: &str, header: &[String]) -> Table {
         link: patient.map_or(Link::Reference, Link::Patient),
         columns: header.iter().map(|own| column(name, own)).collect(),
         item: item.filter(|_| matches!(name, "measurement" | "observation")),
-        is_month_first: false,
+        time_zone: None,
     }
 }
 
 fn column(table: &str, name: &str) -> Column {
     let target = name.strip_suffix("_id");
     let (values, key) = match name {
+        "birth_datetime" => (Values::BirthDate, None),
+        "month_of_birth" | "day_of_birth" => (Values::Number, None),
         _ if !is_pooled(table, name) => (Values::Removed, None),
         PERSON_ID => (Values::IntegerPseudonym, target),
         "person_source_value" => (Values::Pseudonym, None),
@@ -49,7 +51,8 @@ fn column(table: &str, name: &str) -> Column {
         "death_date" => (Values::DeathDate, None),
         _ if name.ends_with("_date") => (Values::Date, None),
         _ if NUMBERS.contains(&name) || name.ends_with("_count") => (Values::Number, None),
-        "value_source_value" => (Values::Mixed, None),
+        // Its numbers stand in `value_as_number`.
+        "value_source_value" => (Values::Category, None),
         _ => (Values::Category, None),
     };
     let (name, is_primary) = (name.to_owned(), target == Some(table));
