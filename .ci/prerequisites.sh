@@ -19,7 +19,7 @@ provide() {
     "a sandbox")
       { { have bwrap && [[ -x /usr/bin/Rscript && -x /usr/bin/python3 ]]; } ||
         debian bubblewrap r-base-core python3; } &&
-        bwrap --unshare-all --unshare-user --disable-userns --ro-bind / / --proc /proc true
+        bwrap --unshare-all --unshare-user --ro-bind / / --proc /proc true
       ;;
     libfaketime) compgen -G "/usr/lib/*/faketime/libfaketimeMT.so.1" >/dev/null || debian libfaketime ;;
     SoftHSM) have softhsm2-util || debian softhsm2 ;;

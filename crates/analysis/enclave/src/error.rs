@@ -48,9 +48,12 @@ pub enum EnclaveError {
     #[coded("enclave.state", "接收方台账尚未登记这批数据；请托管方重新运行 `medveil enclave load`")]
     NotEntered,
     #[error(
-        "`{0}` no longer holds numbers or dates; correct the export, or confirm it as a category"
+        "`{0}` no longer has the type that was confirmed; correct the export, or run `medveil review`"
     )]
-    #[coded("enclave.table", "`{_0}` 已不再是数值或日期；请更正导出的数据，或将其确认为类别")]
+    #[coded(
+        "enclave.table",
+        "`{_0}` 的类型与确认时不同；请更正导出的数据，或重新运行 `medveil review`"
+    )]
     OtherType(String),
     #[error(
         "the dates of `{0}` do not show whether the day or the month comes first; give --date-order"

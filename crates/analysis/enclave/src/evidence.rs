@@ -72,10 +72,12 @@ pub struct Flow {
 pub struct Contribution {
     /// `None` for the host's own export.
     pub name: Option<String>,
-    /// Those in the tables. Whoever has not consented never reaches the host.
+    /// Those in the tables.
     pub patients: u64,
-    /// Those who have refused or withdrawn since.
+    /// Those whom the study has had to leave out, or to delete.
     pub withdrawn: u64,
+    /// If a hospital states them: these, and all who have not consented or were not selected.
+    pub left_out: Option<u64>,
 }
 
 impl Flow {

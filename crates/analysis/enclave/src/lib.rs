@@ -31,6 +31,7 @@ pub mod report;
 mod script;
 mod sealed;
 mod study;
+mod table_one;
 mod typing;
 
 use std::collections::BTreeMap;

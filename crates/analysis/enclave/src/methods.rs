@@ -34,23 +34,28 @@ pub(crate) fn paragraph(delivery: &Delivery, run: &RunRecord) -> Words {
 }
 
 pub(crate) fn flow_chart(flow: &Flow) -> Chart {
-    let source = |Contribution { name, patients, withdrawn }: &Contribution| {
-        let name = name
-            .as_ref()
-            .map_or_else(|| words("The hospital's export", "医院导出的数据"), |it| words(it, it));
-        let count = about(patients + if *withdrawn < 10 { 0 } else { *withdrawn });
+    let source = |own: &Contribution| {
+        let name = own.name.as_ref().map(|name| words(name, name));
+        let name = name.unwrap_or_else(|| words("The hospital's export", "医院导出的数据"));
+        let count = about((own.patients + own.left_out.unwrap_or(own.withdrawn)) / 10 * 10);
         words(
             format!("{}: {} patients", name.en, count.en),
             format!("{}：{}患者", name.zh, count.zh),
         )
     };
-    let mut stages =
-        vec![Stage { lines: flow.hospitals.iter().map(source).collect(), excluded: Vec::new() }];
-    let mut excluded = vec![fact(withdrawn(flow), "Refused or withdrew: {}", "拒绝或撤回同意：{}")];
+    let mut excluded = match left_out(flow) {
+        Some(count) => vec![
+            fact(count, "No consent, or not selected: {}", "未同意或未入选：{}"),
+            fact(withdrawn(flow), "Of these, withdrew later: {}", "其中事后撤回：{}"),
+        ],
+        None => vec![fact(withdrawn(flow), "Refused or withdrew: {}", "拒绝或撤回同意：{}")],
+    };
     excluded.extend(flow.shared.map(|it| fact(it, "Merged by linkage: {}", "经关联合并：{}")));
-    let lines = vec![fact(flow.persons, "Persons in the tables: {}", "纳入数据表：{}")];
-    stages.push(Stage { lines, excluded });
-    Chart::flow(&stages)
+    let persons = fact(flow.persons, "Persons in the tables: {}", "纳入数据表：{}");
+    Chart::flow(&[
+        Stage { lines: flow.hospitals.iter().map(source).collect(), excluded: Vec::new() },
+        Stage { lines: vec![persons], excluded },
+    ])
 }
 
 fn origin(flow: &Flow) -> Vec<Words> {
@@ -62,33 +67,40 @@ fn origin(flow: &Flow) -> Vec<Words> {
             format!("本研究使用了一家医院{zh}患者的记录。"),
         ),
         false => words(
-            format!(
-                "The study used the records of {en} persons, from {list}. Each hospital left out the patients whose consent did not cover the study."
-            ),
-            format!(
-                "本研究使用了来自 {list} 的{zh}患者的记录。各医院均已排除同意范围不涵盖本研究的患者。"
-            ),
+            format!("The study used the records of {en} persons, from {list}."),
+            format!("本研究使用了来自 {list} 的{zh}患者的记录。"),
         ),
     }];
+    sentences.extend(left_out(flow).map(|count| {
+        fact(
+            count,
+            "The hospitals left out {} for lack of consent, or by the study's criteria.",
+            "因未获同意或不符合纳入标准，各医院排除了{}患者。",
+        )
+    }));
     sentences.push(fact(
         withdrawn(flow),
-        "Patients left out after a refusal or a withdrawal: {}.",
-        "因拒绝或撤回同意而排除的患者：{}。",
+        "After a refusal or a withdrawal, {} were removed.",
+        "因拒绝或撤回同意而删除的患者为{}。",
     ));
-    sentences.extend(match flow.shared {
-        Some(shared) => Some(fact(
+    if let Some(shared) = flow.shared {
+        sentences.push(fact(
             shared,
-            "Hospitals were linked by keyed pseudonyms. Patients merged with another's: {}.",
-            "各院记录以带密钥的假名关联；与他院患者合并的有：{}。",
-        )),
-        None => (names.len() > 1).then(|| {
-            words(
-                "Records were not linked, so a person may count at several hospitals.",
-                "各院记录未作关联，同一患者可能被重复计入。",
-            )
-        }),
-    });
+            "Linkage by keyed pseudonyms merged {} with another hospital's patient.",
+            "各院记录以带密钥的假名关联，与他院患者合并的为{}。",
+        ));
+    } else if names.len() > 1 {
+        sentences.push(words(
+            "Records were not linked, so a person may count at several hospitals.",
+            "各院记录未作关联，同一患者可能被重复计入。",
+        ));
+    }
     sentences
+}
+
+/// The sum over the hospitals, if all state theirs.
+fn left_out(flow: &Flow) -> Option<u64> {
+    flow.hospitals.iter().map(|own| own.left_out).sum()
 }
 
 fn withdrawn(flow: &Flow) -> u64 {
@@ -103,7 +115,7 @@ fn fact(count: u64, en: &str, zh: &str) -> Words {
 /// A [rounded](Flow::rounded) number of patients.
 fn about(count: u64) -> Words {
     match count {
-        0 => words("none", "0 名"),
+        0 => words("none", "零名"),
         1..10 => words("fewer than 10", "不足 10 名"),
         _ => words!("about {count}", "约 {count} 名"),
     }

@@ -1,12 +1,14 @@
 //! The report that leaves with approved outputs, and the parts that it shares with a review.
 
+use std::collections::BTreeSet;
+
 use maud::{Html, html};
 use medveil_page::{name, say};
 use medveil_words::{Language, Text};
 
-use crate::check::{self, has_small_count, marked_cells};
+use crate::check::{self, is_marked_line, marked_cells};
 use crate::evidence::{Delivery, RunRecord, SALTS, Statement, digest};
-use crate::{Files, Outcome, figure, methods};
+use crate::{Files, Outcome, figure, methods, table_one};
 
 /// The style of [`file()`].
 pub const STYLE: &str = "pre{white-space:pre-wrap;overflow-wrap:anywhere;padding:.8rem;\
@@ -76,18 +78,12 @@ pub fn file(file_name: &str, text: &str, marks_counts: bool) -> Html {
     html! {
         @if let Some(rows) = check::rows(file_name, text) {
             @let marks = marked_cells(if marks_counts { &rows } else { &[] });
-            div .scroll tabindex="0" { table {
-                @for (at, row) in rows.iter().enumerate() {
-                    tr { @for (column, cell) in row.iter().enumerate() {
-                        @let cell = marked(cell, marks.contains(&(at, column)));
-                        @if at == 0 { th { (cell) } } @else { td { (cell) } }
-                    } }
-                }
-            } }
+            @if let Some(layout) = table_one::layout(&rows) { (table(&layout, &BTreeSet::new())) }
+            (table(&rows, &marks))
             @if let Some(figure) = figure::draw(file_name, text) { (figure.to_html()) }
         } @else {
-            pre { @for word in text.split_inclusive([' ', '\n']) {
-                (marked(word, marks_counts && has_small_count(word)))
+            pre { @for line in text.split_inclusive('\n') {
+                (marked(line, marks_counts && is_marked_line(line)))
             } }
         }
     }
@@ -112,6 +108,19 @@ pub fn outcome(outcome: Outcome) -> Text {
             Text::new("The script wrote more than 20 outputs.", "脚本写出的结果文件超过 20 个。")
         }
         Outcome::Cancelled => Text::new("The host stopped the script.", "托管方终止了脚本。"),
+    }
+}
+
+fn table(rows: &[Vec<String>], marks: &BTreeSet<(usize, usize)>) -> Html {
+    html! {
+        div .scroll tabindex="0" { table {
+            @for (at, row) in rows.iter().enumerate() {
+                tr { @for (column, cell) in row.iter().enumerate() {
+                    @let content = marked(cell, marks.contains(&(at, column)));
+                    @if at == 0 && !cell.is_empty() { th { (content) } } @else { td { (content) } }
+                } }
+            }
+        } }
     }
 }
 

@@ -237,6 +237,10 @@ impl Scale {
 
     /// Up to six round values, with their coordinates.
     fn ticks(&self) -> impl Iterator<Item = (f64, Words)> {
+        self.round_values().map(|(value, text)| (self.at(value), text))
+    }
+
+    fn round_values(&self) -> impl Iterator<Item = (f64, Words)> {
         let [low, high] = self.values;
         let least = (high - low) / 5.0;
         let power = 10_f64.powf(least.log10().floor());
@@ -245,17 +249,20 @@ impl Scale {
         let places = (-step.log10().floor()).clamp(0.0, 12.0) as usize;
         let values = (0..6_u8).map(move |at| ((low / step).ceil() + f64::from(at)) * step);
         let values = values.filter(move |value| *value <= high);
-        values.map(move |value| (self.at(value), plain(format!("{value:.places$}"))))
+        values.map(move |value| (value, plain(format!("{value:.places$}"))))
     }
 
     /// Round ratios, if the values are logarithms.
     fn ratio_ticks(&self) -> Vec<(f64, Words)> {
         let [low, high] = self.values;
-        let digits: &[f64] = match high - low {
-            ..1.0 => &[1.0, 1.2, 1.5, 2.0, 2.5, 4.0, 5.0, 6.0, 8.0],
-            ..5.0 => &[1.0, 2.0, 5.0],
-            _ => &[1.0],
-        };
+        if high - low < 2.0 {
+            let ratios = Scale { values: [low.exp(), high.exp()], pixels: self.pixels };
+            return ratios
+                .round_values()
+                .map(|(ratio, text)| (self.at(ratio.ln()), text))
+                .collect();
+        }
+        let digits: &[f64] = if high - low < 5.0 { &[1.0, 2.0, 5.0] } else { &[1.0] };
         let ratios = (-6..7).flat_map(|power| digits.iter().map(move |it| it * 10_f64.powi(power)));
         let ratios = ratios.filter(|ratio| (low..=high).contains(&ratio.ln()));
         ratios.map(|ratio| (self.at(ratio.ln()), plain(ratio as f32))).collect()

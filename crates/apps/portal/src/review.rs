@@ -109,8 +109,8 @@ fn output(output: &Checked, held: &Held, is_declined: bool) -> Html {
                         "第一名审核人未批准此文件，因此它不会放行。",
                     )) } }
                     @if is_marked { li { (say(
-                        "Does a marked number count 1 to 9 patients, or give such a count away?",
-                        "标出的数字是否为 1 至 9 名患者的计数，或可据此算出这样的计数？",
+                        "Does a marked number describe 1 to 9 patients, or give their count away?",
+                        "标出的数字是否只涉及 1 至 9 名患者，或可据此算出其人数？",
                     )) } }
                     @for warning in &warnings { li {
                         (say("Look twice: ", "请注意：")) (say(&warning.en, &warning.zh))

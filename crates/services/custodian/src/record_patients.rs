@@ -84,6 +84,10 @@ impl RecordPatients {
         [self.ids.iter().cloned().map(Some).collect()]
     }
 
+    pub(crate) fn count(&self) -> usize {
+        self.ids.len()
+    }
+
     /// The patients of a file, each once. `None` stands for its records without one.
     pub(crate) fn distinct_in(&self, file: usize) -> Vec<Option<String>> {
         let patients: BTreeSet<_> = self.runs(file).map(|(_, patient)| patient).collect();

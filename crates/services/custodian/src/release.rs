@@ -24,6 +24,7 @@ use medveil_ledger::encoding::Canonical as _;
 use medveil_ledger::state::custody::Custody;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::destruction::Destruction;
+use medveil_ledger::state::hosting::Hosting;
 use medveil_ledger::state::release::{DECISION_RULES, Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{CustodyId, DatasetId, Digest, ObjectRef, Outcome, ReleaseId};
@@ -44,9 +45,9 @@ use crate::ledger::{Ledger, latest};
 use crate::models::Models;
 use crate::plans;
 use crate::progress::{Cohort, LedgerRefusal, Progress};
-use crate::project::Delivery;
 use crate::project::continuation::mark_patient_index;
 use crate::project::removals::Removals;
+use crate::project::{Delivery, state_left_out};
 use crate::reason::Reason;
 use crate::record_patients::RecordPatients;
 use crate::run::{Held, Patients, Purpose, RunResult, engine, run};
@@ -398,6 +399,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         made.private.pins = pins;
         make_private(folder)?;
         crate::common_model::state_in_release(&dataset.schema, folder)?;
+        if latest::<Hosting>(&self.ledger, &grant.request.ask.contract)?.is_some() {
+            state_left_out(folder, patients.of.count().saturating_sub(members.len()))?;
+        }
         Ok(Trial { result: made, keys, removals, spans_numbers })
     }
 

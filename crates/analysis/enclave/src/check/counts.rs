@@ -26,6 +26,9 @@ const COUNTS: [&str; 15] = [
     "计数",
 ];
 const TOTALS: [&str; 7] = ["n", "total", "all", "overall", "sum", "合计", "总"];
+const EXTREMES: [&str; 6] = ["min", "max", "minimum", "maximum", "最小", "最大"];
+/// Words in the lines of a model's summary whose numbers count no patients.
+const TECHNICAL: [&str; 6] = ["df", "degrees", "signif", "iterations", "formula", "time"];
 const STATISTICS: [&str; 36] = [
     "mean", "median", "sd", "se", "iqr", "q1", "q3", "or", "hr", "rr", "ratio", "estimate", "coef",
     "lower", "upper", "p", "df", "percent", "pct", "rate", "decile", "year", "years", "month",
@@ -39,6 +42,14 @@ pub fn has_small_count(text: &str) -> bool {
         .flat_map(words::split)
         .filter_map(|word| word.parse::<f64>().ok())
         .any(is_small)
+}
+
+/// Whether a line of text may count too few patients, or has one patient's value as an extreme.
+pub fn is_marked_line(line: &str) -> bool {
+    let is_technical = names(line, &TECHNICAL) && !names(line, &COUNTS);
+    let is_extreme =
+        names(line, &EXTREMES) && line.contains(|letter: char| letter.is_ascii_digit());
+    is_extreme || !is_technical && has_small_count(line)
 }
 
 /// The marked cells of a table, by row and column. Row 0 is its header.
@@ -74,6 +85,12 @@ pub fn marked_cells(rows: &[Vec<String>]) -> BTreeSet<(usize, usize)> {
         let line =
             Vec::from_iter(figures.iter().map(|row| row[at]).zip(is_total.iter().copied()).skip(1));
         marked.extend(revealing(&line).map(|row| (row + 1, at)));
+
+        let is_extreme = |row: &usize| {
+            let is_named = names(cell(0, at), &EXTREMES) || names(&row_labels[*row], &EXTREMES);
+            is_named && !is_label[at] && cell(*row, at).contains(|it: char| it.is_ascii_digit())
+        };
+        marked.extend((1..rows.len()).filter(is_extreme).map(|row| (row, at)));
 
         // A header or a label may carry a count too: `Arm A (n=4)`.
         let states_count = |text: &str| {
@@ -172,7 +189,8 @@ fn holds_labels(header: &str, cells: &[&str], is_first: bool) -> bool {
 
 /// Whether a label has one of these words. Chinese has no spaces between them.
 fn names(label: &str, words: &[&str]) -> bool {
-    let label = label.to_lowercase();
+    // The unit of a rate is no minimum.
+    let label = label.to_lowercase().replace("/min", "");
     let mut own = label.split(|letter: char| !letter.is_ascii_alphanumeric());
     own.any(|own| words.contains(&own))
         || words.iter().any(|word| !word.is_ascii() && label.contains(word))

@@ -40,6 +40,8 @@ pub(super) struct Listings {
 struct Listing {
     output: usize,
     fields: Vec<usize>,
+    /// Whether each field is a line. A table of means by group looks the same.
+    is_transposed: bool,
 }
 
 struct Field {
@@ -80,7 +82,27 @@ impl Listings {
                     let name = name.filter(|name| names.contains(name)).unwrap_or_default();
                     fields.extend(Field::new(name, rows.iter().map(|row| row[at].trim())));
                 }
-                listings.push(Listing { output, fields: (start..fields.len()).collect() });
+                listings.push(Listing {
+                    output,
+                    fields: (start..fields.len()).collect(),
+                    is_transposed: false,
+                });
+            }
+
+            // `str` in R, or a transposed table, prints a line for each column.
+            let variables =
+                Vec::from_iter(checked.text().lines().map(|line| variable(line, &names)));
+            for block in variables.split(Option::is_none) {
+                let patients = block.iter().flatten().map(|(_, values)| values.len()).min();
+                let (start, patients) = (fields.len(), patients.unwrap_or(0));
+                for (name, values) in block.iter().flatten().filter(|_| block.len() > 1) {
+                    fields.extend(Field::new(name.clone(), values[..patients].iter().copied()));
+                }
+                listings.push(Listing {
+                    output,
+                    fields: (start..fields.len()).collect(),
+                    is_transposed: true,
+                });
             }
         }
 
@@ -152,7 +174,7 @@ impl Listings {
 
     pub(super) fn judge(mut self, outputs: &mut [Checked]) {
         self.holders.values_mut().for_each(tidy);
-        for Listing { output, fields } in &self.listings {
+        for Listing { output, fields, is_transposed } in &self.listings {
             let fields = Vec::from_iter(fields.iter().map(|at| &self.fields[*at]));
 
             // The rarest values lead to the patients. A numbering of the lines may be rare by chance.
@@ -164,7 +186,10 @@ impl Listings {
             starts.retain(|start| start.0 <= MOST_HOLDERS);
             starts.sort_by_key(|start| start.0);
             for (_, field, column) in starts.into_iter().take(CANDIDATES) {
-                self.follow(field, column, &fields).apply(&mut outputs[*output]);
+                let fit = self.follow(field, column, &fields);
+                if !is_transposed || fit.fields > 1 && fit.single > 1 {
+                    fit.apply(&mut outputs[*output]);
+                }
             }
         }
     }
@@ -273,6 +298,18 @@ fn fields(line: &str) -> Vec<String> {
         Some(delimiter) => line.split(delimiter).map(str::to_owned).collect(),
         None => line.split_whitespace().map(str::to_owned).collect(),
     }
+}
+
+/// The column that begins a line, and the values after it. Words between them name its type.
+fn variable<'a>(line: &'a str, names: &HashSet<String>) -> Option<(String, Vec<&'a str>)> {
+    let mut words = line.split([' ', '\t', ',', ':', '"', '$']).filter(|word| !word.is_empty());
+    let name = Some(letters(words.next()?)).filter(|name| names.contains(name))?;
+    let is_value = |word: &&str| {
+        word.starts_with(|it: char| it.is_ascii_digit() || it == '-') && !word.ends_with(']')
+    };
+    let words = Vec::from_iter(words.take_while(|word| *word != "..."));
+    let first = words.iter().position(is_value).unwrap_or(1);
+    Some((name, words.get(first..)?.to_vec())).filter(|(_, values)| !values.is_empty())
 }
 
 /// R turns the header `admit date` into `admit.date`.

@@ -17,7 +17,7 @@ use medveil_sandbox::{Finished, Output, ROWS_ENDING, Unread};
 use medveil_words::{Text, Words, words};
 use serde::{Deserialize, Serialize};
 
-pub use self::counts::{has_small_count, marked_cells};
+pub use self::counts::{has_small_count, is_marked_line, marked_cells};
 use self::listings::Listings;
 use self::pseudonyms::Pseudonyms;
 use self::quotations::Quotations;
@@ -223,7 +223,7 @@ impl Checked {
                     .map(|row| marked.range((row, 0)..(row + 1, 0)).next().is_some())
                     .collect()
             }
-            None => lines.map(has_small_count).collect(),
+            None => lines.map(is_marked_line).collect(),
         }
     }
 

@@ -78,8 +78,14 @@ flow_chart <- function(name, steps, patient = NULL) {
   .hand_over(name, c("flow", names(steps)), rows, "step", "step", "patient")
 }
 
+.select <- function(data, variables) {
+  absent <- setdiff(variables, names(data))
+  if (length(absent) > 0) stop("the data have no variable ", toString(absent), call. = FALSE)
+  as.list(as.data.frame(data)[variables])
+}
+
 .number_or_category <- function(data, variables) {
-  ifelse(vapply(data[variables], is.numeric, NA), "number", "category")
+  ifelse(vapply(.select(data, variables), is.numeric, NA), "number", "category")
 }
 
 .patient <- function(data, patient) {
@@ -88,9 +94,12 @@ flow_chart <- function(name, steps, patient = NULL) {
   found[1]
 }
 
-.cells <- function(values, role) {
+.cells <- function(values, role, name = NULL) {
+  if (inherits(values, c("Date", "POSIXt"))) {
+    stop(name, " is a date; derive a number or a category from it", call. = FALSE)
+  }
   if (!role %in% c("patient", "group", "category", "cluster")) {
-    if (!is.numeric(values) && !is.logical(values)) stop("a variable for `", role, "` is no number")
+    if (!is.numeric(values) && !is.logical(values)) stop(name, " must be a number", call. = FALSE)
     return(ifelse(is.na(values), "", sprintf("%.17g", as.numeric(values))))
   }
   text <- if (is.numeric(values)) sprintf("%.15g", values) else enc2utf8(as.character(values))
@@ -101,11 +110,12 @@ flow_chart <- function(name, steps, patient = NULL) {
 .hand_over <- function(name, kind, data, variables, roles, patient) {
   variables <- c(.patient(data, patient), variables)
   roles <- c("patient", roles)
-  columns <- as.list(as.data.frame(data)[variables])
+  columns <- .select(data, variables)
+  if (nrow(data) == 0) message(name, " has no rows")
   references <- vapply(columns, function(values) c(levels(values), "")[1], "")
   head <- list(c("medveil-rows/1", kind), roles, variables, references)
   head <- vapply(head, function(cells) paste(.cells(cells, "category"), collapse = ","), "")
-  rows <- do.call(paste, c(unname(Map(.cells, columns, roles)), sep = ","))
+  rows <- do.call(paste, c(unname(Map(.cells, columns, roles, variables)), sep = ","))
   dir.create("output", showWarnings = FALSE)
   writeLines(c(head, rows), file.path("output", paste0(name, ".rows")), useBytes = TRUE)
 }

@@ -183,10 +183,19 @@ def _patient(data: Data, patient: str | None) -> str:
     return found
 
 
-def _cell(value: Any, role: str) -> str:
+def _first_level(data: Data, variable: str) -> Any:
+    is_categorical = hasattr(data, "columns") and data[variable].dtype.name == "category"
+    return next(iter(data[variable].cat.categories), None) if is_categorical else None
+
+
+def _cell(value: Any, role: str, name: str) -> str:
     if value is None:
         return ""
+    if isinstance(value, date):
+        raise TypeError(f"{name} is a date; derive a number or a category from it")
     if role not in _LABELS:
+        if isinstance(value, str):
+            raise TypeError(f"{name} must be a number")
         return repr(float(value))
     return f"{value:.15g}" if isinstance(value, float) else str(value)
 
@@ -201,8 +210,11 @@ def _hand_over(
 ) -> None:
     """Writes the rows from which the host makes output/NAME.csv."""
     roles = [("patient", _patient(data, patient)), *roles]
-    columns = [[_cell(value, role) for value in _values(data, own)] for role, own in roles]
-    references = [_cell((reference or {}).get(own), "category") for _, own in roles]
+    columns = [[_cell(value, role, own) for value in _values(data, own)] for role, own in roles]
+    levels = {own: _first_level(data, own) for _, own in roles} | dict(reference or {})
+    references = [_cell(levels[own], "category", own) for _, own in roles]
+    if not columns[0]:
+        print(name, "has no rows")
     Path("output").mkdir(exist_ok=True)
     with open(f"output/{name}.rows", "w", encoding="utf-8", newline="") as file:
         writer = csv.writer(file, lineterminator="\n")

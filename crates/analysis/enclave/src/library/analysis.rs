@@ -74,8 +74,19 @@ pub(super) fn answer(
     // A table hides what is doubtful. A model cannot, so its reviewers decide.
     let is_table = matches!(record.kind, Kind::Table | Kind::TableOne);
     let told = told.releasing(if is_table { &[] } else { Doubt::ALL });
-    let records = vec![columns(record, history)].into();
-    let answer = Answer::for_query(&query, records, &history.key, RULES, &told)?;
+    let rows = columns(record, history);
+    let ask = |told: &Told| {
+        Answer::for_query(&query, vec![rows.clone()].into(), &history.key, RULES, told)
+    };
+    let answer = ask(&told)?;
+
+    // The cells that only the history hides are those of the few patients by whom two tables differ.
+    if answer.hides_differences() && ask(&Told::default())?.to_csv() != answer.to_csv() {
+        return Err(JobError::Disclosure(phrase!(
+            "its patients differ by too few from those of an earlier table",
+            "其患者与此前某张表的患者相差过少"
+        )));
+    }
     if let Found::Regression(model) = &answer.found
         && model.patients < model.coefficients.len() as u64 + RULES.fewest
     {
@@ -182,16 +193,21 @@ impl Labels {
         Self(all)
     }
 
-    pub(super) fn original<'a>(&'a self, label: &'a str) -> &'a str {
-        self.0.get(label).map_or(label, String::as_str)
-    }
-
+    /// The table with the script's categories, and with figures that a person can read.
     fn restore(&self, table: &str) -> String {
+        let cell = |text: &String| self.0.get(text).cloned().unwrap_or_else(|| rounded(text));
         let rows = check::rows(".csv", table).unwrap_or_default();
-        let line = |row: &Vec<String>| {
-            csv_line(&Vec::from_iter(row.iter().map(|it| self.original(it).to_owned())))
-        };
-        rows.iter().map(line).collect()
+        rows.iter().map(|row| csv_line(&Vec::from_iter(row.iter().map(cell)))).collect()
+    }
+}
+
+/// A fraction to seven digits, or any other text as it is.
+fn rounded(text: &str) -> String {
+    let figure = text.parse().ok().filter(|figure: &f64| figure.fract() != 0.0);
+    match figure.and_then(|figure| format!("{figure:.6e}").parse::<f64>().ok()) {
+        Some(tiny) if tiny.abs() < 1e-4 => format!("{tiny:e}"),
+        Some(figure) => figure.to_string(),
+        None => text.to_owned(),
     }
 }
 

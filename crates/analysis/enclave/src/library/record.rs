@@ -114,7 +114,27 @@ impl Record {
             variables.push(variable);
         }
         let patients = variables.remove(0).values;
-        Ok(Self { kind: named(kind)?, steps: steps.to_vec(), patients, variables })
+        let record = Self { kind: named(kind)?, steps: steps.to_vec(), patients, variables };
+        record.check_outcome().map(|()| record)
+    }
+
+    /// R takes 1 and 2 for censored and dead, so any other coding than 0 and 1 may mean the opposite.
+    fn check_outcome(&self) -> Result<(), Message> {
+        let has_times = matches!(self.kind, Kind::Survival | Kind::Cox);
+        if has_times && self.with_role(Role::Time).next().is_none() {
+            return Err(phrase!("it needs the variable `time`", "须指定变量 `time`"));
+        }
+        let is_flag =
+            |label: &String| label.is_empty() || [Ok(0.0), Ok(1.0)].contains(&label.parse());
+        let mut outcomes =
+            self.with_role(Role::Outcome).filter(|_| has_times || self.kind == Kind::Logistic);
+        match outcomes.find(|outcome| !outcome.values.labels.iter().all(is_flag)) {
+            Some(Variable { name, .. }) => Err(phrase!(
+                "`{name}` must be true or 1 for the event, and else false or 0",
+                "`{name}` 须以 TRUE 或 1 表示发生事件，以 FALSE 或 0 表示未发生"
+            )),
+            None => Ok(()),
+        }
     }
 
     pub(super) fn with_role(&self, role: Role) -> impl Iterator<Item = &Variable> {

@@ -203,7 +203,8 @@ impl Study {
 
         let staying = roster.iter().filter(|entry| !withdrawn.contains(entry.pseudonym.as_str()));
         let patients = BTreeSet::from_iter(staying.map(|entry| &entry.pseudonym)).len() as u64;
-        let own = Contribution { name: None, patients, withdrawn: refusers.len() as u64 };
+        let own =
+            Contribution { name: None, patients, withdrawn: refusers.len() as u64, left_out: None };
         let flow = Flow { hospitals: vec![own], shared: None, persons: patients };
         state.deliveries.push(Delivery {
             flow: (patients > 0).then(|| flow.rounded()),

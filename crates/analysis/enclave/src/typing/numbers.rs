@@ -28,6 +28,7 @@ pub(super) fn write(text: &str, mark: Mark, number: &mut String, remark: &mut St
         return;
     }
     let (comparator, rest) = split_comparator(&normal);
+    let (rest, word) = split_word(rest, mark);
     let Some(found) = Dressed::read(rest.trim_end_matches(['↑', '↓']), mark) else {
         return remark.push_str(text.trim());
     };
@@ -35,7 +36,7 @@ pub(super) fn write(text: &str, mark: Mark, number: &mut String, remark: &mut St
 
     let mut unit = String::new();
     found.write("", &mut unit);
-    unit.extend(rest.matches(['↑', '↓']));
+    unit.extend(rest.matches(['↑', '↓']).chain([word]));
     let parts = [comparator, unit.trim()].into_iter().filter(|part| !part.is_empty());
     remark.push_str(&Vec::from_iter(parts).join(" "));
 }
@@ -63,6 +64,17 @@ fn split_comparator(text: &str) -> (&str, &str) {
     let mut found =
         COMPARATORS.iter().filter_map(|(own, plain)| Some((*plain, text.strip_prefix(own)?)));
     found.next().unwrap_or(("", text))
+}
+
+/// Splits off a unit that is not a usual one: `52 y`, `57岁`. The letter of stage `3a` is none.
+fn split_word(text: &str, mark: Mark) -> (&str, &str) {
+    let (number, word) = text.split_at(text.trim_end_matches(char::is_alphabetic).len());
+    let is_apart = number.ends_with(' ') || word.starts_with(|letter: char| !letter.is_ascii());
+    if is_apart && Dressed::read(text, mark).is_none() {
+        (number.trim_end(), word)
+    } else {
+        (text, "")
+    }
 }
 
 /// Digits, with at most a sign before them and a point between them.

@@ -19,6 +19,8 @@ pub(super) struct Survey {
     cells: u64,
     /// Those with a number or a date.
     typed: u64,
+    /// Those of them that are only a limit, as `<5` is.
+    limits: u64,
     /// Whether some have more than that, or something else.
     has_remarks: bool,
     /// Whether some have a number only if the decimal mark is known, as `1,234` has.
@@ -84,13 +86,15 @@ impl Survey {
 
         // In a long table, many items may have words for results.
         let fits = self.typed * if table.item.is_some() { 10 } else { 2 } >= self.cells;
+        // Classes such as `<=20`, `20-50` and `>50` are no measurements.
+        let are_classes = self.limits > 0 && self.limits == self.typed;
         let was_typed = before.is_some_and(|before| before.format != Format::Text);
         let was_code = before.is_some_and(|before| before.values == Values::Mixed);
         if was_typed && !fits {
             return Err(EnclaveError::OtherType(name()));
         }
         let is_unknown = column.values == Values::Mixed && self.cells == 0;
-        if !was_typed && (was_code || !fits || is_unknown || self.has_leading_zero) {
+        if !was_typed && (was_code || are_classes || !fits || is_unknown || self.has_leading_zero) {
             return text(if column.values.is_date() { Values::Category } else { Values::Mixed });
         }
         if !column.values.is_date() {
@@ -155,6 +159,7 @@ impl Survey {
         }
         self.cells += u64::from(!number.is_empty() || !remark.is_empty());
         self.typed += u64::from(!number.is_empty());
+        self.limits += u64::from(!number.is_empty() && remark.starts_with(['<', '>']));
         self.has_remarks |= !remark.is_empty();
         self.has_leading_zero |= !number.is_empty() && numbers::has_leading_zero(cell);
     }

@@ -87,6 +87,21 @@ fn counts_are_marked_by_their_place_in_a_table_and_so_are_those_that_a_total_giv
 }
 
 #[test]
+fn a_summary_of_a_table_is_judged_by_the_values_that_it_prints() {
+    let structure = "'data.frame':\t600 obs. of  3 variables:\n $ sex   : chr  \"M\" \"M\" \"F\" \"F\" ...\n \
+                     $ born  : Date, format: \"1950-01-14\" \"1950-02-09\" ...\n \
+                     $ weight: num [1:600] 51.1 53.3 54.4 56.6 ...\n";
+    assert_eq!(check("a.txt", structure).content, Err(Block::CopiedRow));
+    let means = check("a.csv", "variable,F,M\nweight,51.1,53.3\ncost,1600,1607\n");
+    assert!(means.content.is_ok() && !means.lists_values);
+
+    let printed = "Min.   :18.0\nMean   :61.2\nWald test = 31.5 on 2 df\nn= 7, on 1 df\n";
+    assert_eq!(check("a.txt", printed).marked_lines(), [true, false, false, true]);
+    let extremes = check("a.csv", "variable,mean,max\nage,61.2,98\npulse /min,71.3,\n");
+    assert_eq!(extremes.marked_lines(), [false, true, false]);
+}
+
+#[test]
 fn only_small_plain_text_can_leave() {
     for name in ["a.png", "a.html", "../a.csv", "run.log"] {
         assert_eq!(check(name, "n").content, Err(Block::NotText));

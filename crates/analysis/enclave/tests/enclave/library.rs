@@ -124,11 +124,7 @@ fn a_small_count_follows_neither_from_its_total_nor_from_another_table() {
 
     let two =
         made(&[("a.rows", &record(BY_SEX, 0..100, sex)), ("b.rows", &record(BY_SEX, 0..99, sex))]);
-    assert!(
-        text(&two[1]).contains("earlier")
-            && !text(&two[1]).contains("49")
-            && !text(&two[1]).contains("99")
-    );
+    assert!(text(&two[1]).starts_with("withheld\n"), "hidden cells would show the sex of the last");
 }
 
 #[test]
@@ -150,6 +146,9 @@ fn a_model_equals_its_closed_form_and_one_with_too_few_patients_is_withheld() {
     );
     assert!(text(&output).contains("sex,M,F,") && output.warnings().is_empty());
     assert!(figure::draw("a.csv", text(&output)).unwrap().to_svg(Language::En).contains("sex: M"));
+
+    let coded = table(&record(head, 0..400, |n| format!("{},{}", 1 + n % 3 % 2, sex(n))));
+    assert!(coded.obstacle().unwrap().en.contains("`died` must be true or 1"));
 
     let line = ["linear", "outcome,number,number", "y,x,z"];
     let few = table(&record(line, 0..12, |n| format!("{},{n},{}", n * n % 7, n * 5 % 11)));
@@ -240,10 +239,7 @@ fn both_libraries_give_the_same_tables_which_leave_with_their_figures() {
     // The pseudonyms of another load would be new, but the history knows the patients.
     host.study.withdraw(&["MRN5".to_owned()]).unwrap();
     let again = host.study.held(&host.reviewers[0], host.run("main.R", IN_R)).unwrap();
-    assert!(
-        again.unblocked()["a.csv"].contains("earlier")
-            && !again.unblocked()["a.csv"].contains("599")
-    );
+    assert!(again.unblocked()["a.csv"].starts_with("withheld\n"));
 }
 
 #[test]
@@ -262,4 +258,13 @@ fn an_author_cancels_a_run_at_any_step_and_nobody_else_does() {
         code(host.study.review(&host.reviewers[1], held, approve(&["a.txt"]))),
         "enclave.state"
     );
+}
+
+#[test]
+fn table_one_is_shown_with_a_column_for_each_group() {
+    let head = ["table-one", "group,category,number", "sex,arm,score"];
+    let output = table(&record(head, 0..120, |n| format!("{},{},{}.5", sex(n), n % 3, n % 40)));
+    let page = medveil_enclave::report::file("a.csv", text(&output), false).into_string();
+    assert!(page.contains("<td>arm: 1</td><td>40 (33.3 %)</td><td>20 (33.3 %)</td>"), "{page}");
+    assert!(page.contains("<td>score</td><td>20.0 ± 11.6</td>"), "{page}");
 }

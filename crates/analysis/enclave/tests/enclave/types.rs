@@ -105,12 +105,16 @@ fn a_number_column_holds_numbers_and_its_qualifier_holds_the_rest() {
             "6.2|↑"
         ]
     );
+    let ages = typed(&[(Values::Mixed, &["57岁", "52 y", "3a"])], &Notation::default());
+    assert_eq!(ages, ["a|a_qualifier", "57|岁", "52|y", "|3a"]);
     let commas = typed(&[(Values::Mixed, &["5,1", "1.234", "1,234"])], &Notation::default());
     assert_eq!(commas, ["a", "5.1", "1234", "1.234"]);
 }
 
 #[test]
 fn codes_stay_as_the_hospital_wrote_them() {
+    let classes = typed(&[(Values::Number, &["<=20", "20-50", ">50"])], &Notation::default());
+    assert_eq!(classes, ["a", "<=20", "20-50", ">50"]);
     for values in [Values::Category, Values::Mixed, Values::Number] {
         assert_eq!(
             typed(&[(values, &["038.9", "428.0", "NA"])], &Notation::default()),

@@ -33,7 +33,7 @@ curves <- function(study, time, event, groups) {
   table <- released(study, "3-curves")
   sum(sapply(split(table, table$group), function(own) {
     chosen <- groups == own$group[1]
-    same(own$survival, summary(survfit(Surv(time[chosen], event[chosen]) ~ 1), own$time)$surv, 1e-9)
+    same(own$survival, summary(survfit(Surv(time[chosen], event[chosen]) ~ 1), own$time)$surv, 1e-6)
   }))
 }
 

@@ -67,6 +67,11 @@ pub(super) fn inexact(model: &schema::Table, file: &FileReceipt, header: &[Strin
     inexact.map(|(column, _)| model.qualify(&column.name)).collect()
 }
 
+/// Whether the dictionary lets scripts read a column.
+pub(super) fn is_kept(entry: &schema::Column) -> bool {
+    !entry.remove && entry.kind.is_none_or(|kind| kind.class() != Class::DirectIdentifier)
+}
+
 /// `entry` has the dictionary's entry, and the plan's action.
 fn column(model: &schema::Table, entry: Option<(&schema::Column, &str)>, name: &str) -> Column {
     let Some((entry, action)) = entry else {

@@ -5,7 +5,8 @@ use std::io::{self, BufReader};
 use std::path::Path;
 
 use medveil_enclave::{
-    Extract, Format, Loaded, Register, Table, Values, csv, memory_folder, plan, qualified_name,
+    EnclaveError, Extract, Format, Loaded, Register, Table, Values, csv, memory_folder, plan,
+    qualified_name,
 };
 use medveil_run::{Released, Run, RunOptions};
 use medveil_schema::Schema;
@@ -38,6 +39,10 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     plain.dictionary = dictionary;
     plain.import("", &release, &released.receipt)?;
 
+    if args.needs.is_none() {
+        check_emptied(&study.tables()?, &plain.emptied)?;
+    }
+
     let patients = patients(&crosswalk).map_err(Failure::invalid)?;
     let (tables, inexact) = (plain.tables.clone(), plain.inexact.clone());
     let releases = [].into();
@@ -67,6 +72,16 @@ pub(super) fn run(args: &LoadArgs, console: &Console) -> Result<(), Failure> {
     );
     note(console, &summary);
     Ok(())
+}
+
+/// Refuses an export in which a column that scripts have read no longer fits the dictionary.
+fn check_emptied(known: &[Table], emptied: &[String]) -> Result<(), Failure> {
+    let columns = known.iter().flat_map(|table| table.columns.iter().map(move |it| (table, it)));
+    let filled = columns.filter(|(_, column)| column.values != Values::Removed);
+    let mut names = filled.map(|(table, column)| qualified_name(&table.file, &column.name));
+    names
+        .find(|name| emptied.contains(name))
+        .map_or(Ok(()), |name| Err(EnclaveError::OtherType(name).into()))
 }
 
 /// Says what a load has done to the types of columns.

@@ -9,7 +9,7 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::receipt::Receipt;
-use medveil_enclave::{Link, Notation, Source, Table, csv};
+use medveil_enclave::{Link, Notation, Source, Table, Values, csv, qualified_name};
 use medveil_errors::{Coded, io_error, message};
 use medveil_run::Format;
 use medveil_scratch::{Content, Spool};
@@ -26,6 +26,8 @@ pub struct PlainTables {
     /// The variables that differ from the source.
     pub inexact: Vec<String>,
     pub notation: Notation,
+    /// The columns that the dictionary keeps, but that no longer fit it and so were emptied.
+    pub(super) emptied: Vec<String>,
     /// The source dictionary, if it is at hand. Receipts leave out its labels.
     pub(super) dictionary: medveil_schema::Schema,
     /// The names that the study has for some files of the release.
@@ -38,6 +40,7 @@ impl PlainTables {
             folder,
             tables: Vec::new(),
             inexact: Vec::new(),
+            emptied: Vec::new(),
             notation: Notation { time_zone, ..Notation::default() },
             dictionary: medveil_schema::Schema::default(),
             kept_names: BTreeMap::new(),
@@ -93,15 +96,22 @@ impl PlainTables {
 
             let detailed = file.detailed(&receipt.files);
             let mut table = Table { file: name, ..layout::table(model, detailed, &header)? };
-            let labels = self.labels(&file.path);
+            let (entries, mut emptied) = (self.entries(&file.path), Vec::new());
             for (at, column) in table.columns.iter_mut().enumerate() {
-                column.label = labels.get(column.name.trim()).map(|label| (*label).to_owned());
+                let entry = entries.get(column.name.trim());
+                column.label = entry.and_then(|entry| entry.label.clone());
+                if column.values == Values::Removed
+                    && entry.is_some_and(|entry| layout::is_kept(entry))
+                {
+                    emptied.push(qualified_name(&table.file, &column.name));
+                }
                 column.key = if is_linked && table.link == Link::Patient(at) {
                     Some(LINKED_PATIENT.to_owned())
                 } else {
                     column.key.as_ref().map(|key| format!("{prefix}{key}"))
                 };
             }
+            self.emptied.append(&mut emptied);
             self.tables.push(table);
             let inexact = layout::inexact(model, detailed, &header);
             self.inexact.extend(inexact.iter().map(|variable| format!("{prefix}{variable}")));
@@ -121,15 +131,13 @@ impl PlainTables {
         self.inexact.dedup();
     }
 
-    /// The labels of a table's columns, by their names.
-    fn labels(&self, file: &str) -> BTreeMap<&str, &str> {
+    /// The dictionary's entries for a table's columns, by their names.
+    fn entries(&self, file: &str) -> BTreeMap<&str, &medveil_schema::Column> {
         let mut entries = self.dictionary.tables().iter();
         let named = entries.find(|entry| entry.name.as_deref() == Some(stem(file)));
         let columns =
             named.or_else(|| self.dictionary.table(file)).into_iter().flat_map(|it| &it.columns);
-        columns
-            .filter_map(|column| Some((column.name.as_str(), column.label.as_deref()?)))
-            .collect()
+        columns.map(|column| (column.name.as_str(), column)).collect()
     }
 
     /// `2024/visits.csv` for `2024/visits.xlsx`, unless another table has that name.

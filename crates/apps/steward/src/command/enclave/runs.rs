@@ -128,7 +128,8 @@ pub fn print_held(script: &Script, held: &Held, console: &Console) -> Result<(),
     }
     console.print(report::outcome(held.outcome).in_language(console.language()))?;
     console.print(
-        console.text("! marks what may count 1 to 9 patients", "! 表示该行可能涉及 1 至 9 名患者"),
+        console
+            .text("! marks what may describe 1 to 9 patients", "! 表示该行可能涉及 1 至 9 名患者"),
     )?;
     if !held.other_disclosures().is_empty() {
         console.print(Holdings::TITLE.in_language(console.language()))?;

@@ -20,8 +20,13 @@ pub(super) fn run(folder: Option<&Path>, console: &Console) -> Result<(), Failur
             }
             found => found.map_err(Failure::refusal)?,
         };
-        let failing = sandbox.failing_packages(interpreter).map_err(EnclaveError::from)?;
         let (version, all) = (&runtime.version, runtime.packages.len());
+        let start = words!(
+            "{version}: loading {all} packages, one by one",
+            "{version}：正在逐一加载 {all} 个软件包"
+        );
+        console.note(start.in_language(console.language()));
+        let failing = sandbox.failing_packages(interpreter).map_err(EnclaveError::from)?;
         let loaded = all.saturating_sub(failing.len());
         let summary = words!(
             "{version}: {loaded} of {all} packages load",

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use medveil_custodian::project::WITHDRAWN;
+use medveil_custodian::project::{WITHDRAWN, left_out};
 use medveil_deid_core::receipt::Receipt;
 use medveil_enclave::evidence::{Contribution, Flow};
 use medveil_enclave::{EnclaveError, Extract, Link, Loaded, Study, memory_folder};
@@ -44,6 +44,7 @@ pub(super) fn run(args: &ServeArgs, project: RequestId, console: &Console) -> Re
             name: Some(name.clone()),
             patients: posted.figures.patients,
             withdrawn: withdrawn as u64,
+            left_out: left_out(&out),
         });
         fetched.push((name, out));
     }
