@@ -44,8 +44,10 @@ else
 fi
 # From their folder, so that the installed package is tested and not its sources.
 (cd tests && "$bin/python" -m pytest --quiet -rs -p no:cacheprovider --durations 5 "${selection[@]}")
-scripts=(../../../packaging ../../../.ci)
+enclave=../../analysis/enclave
+scripts=(../../../packaging ../../../.ci "$enclave/src/kit" "$enclave/tests/studies")
 "$bin/ruff" format --check --no-cache --config pyproject.toml . "${scripts[@]}"
 "$bin/ruff" check --no-cache --config pyproject.toml . "${scripts[@]}"
 "$bin/mypy" --cache-dir "$folder/mypy" --python-executable "$bin/python" python benches \
-  build_backend.py ../../../packaging ../../../.ci/{check.py,speed.py,ageing}
+  build_backend.py ../../../packaging ../../../.ci/{check.py,speed.py,ageing} \
+  "$enclave/src/kit"

@@ -1,5 +1,5 @@
-# Reads a hosted study's tables, and asks the host for tables that it checks. README.txt explains it.
-# The host supplies this file, so do not submit it.
+# Reads a hosted study's tables, and asks the host for tables that it checks.
+# README.txt explains it. The host supplies this file, so do not submit it.
 # 读取托管研究的数据表，并请托管方生成经其核查的统计表。用法见 README.txt。本文件由托管方提供，无需提交。
 
 .read_text <- function(path) {
@@ -67,7 +67,8 @@ survival_curves <- function(name, data, time, event, by = NULL, patient = NULL) 
 model_table <- function(name, data, outcome, predictors, family = "linear", time = NULL,
                         exposure = NULL, weights = NULL, cluster = NULL, patient = NULL) {
   family <- match.arg(family, c("linear", "logistic", "poisson", "cox"))
-  others <- c(outcome = outcome, time = time, exposure = exposure, weight = weights, cluster = cluster)
+  others <- c(time = time, exposure = exposure, weight = weights, cluster = cluster)
+  others <- c(outcome = outcome, others)
   roles <- c(names(others), .number_or_category(data, predictors))
   .hand_over(name, family, data, c(others, predictors), roles, patient)
 }

@@ -2,8 +2,8 @@
 
 README.txt explains it. The host supplies this file, so do not submit it.
 
-读取托管研究的数据表，并请托管方生成经其核查的统计表。用法见 README.txt。
-本文件由托管方提供，无需提交。
+读取托管研究的数据表并请托管方生成经其核查的统计表。用法见 README.txt。
+本文件由托管方提供。无需提交。
 """
 
 from __future__ import annotations

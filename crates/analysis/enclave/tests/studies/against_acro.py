@@ -1,4 +1,4 @@
-"""Gives the same tables, curves and models to ACRO and to a hosted study, and compares the verdicts.
+"""Gives the same tables, curves and models to ACRO and a hosted study, and compares verdicts.
 
     python3 against_acro.py MEDVEIL NEW_FOLDER [SEED]
 

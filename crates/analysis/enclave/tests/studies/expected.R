@@ -39,8 +39,9 @@ curves <- function(study, time, event, groups) {
 
 equal <- list(
   pbc = function() {
+    mayo <- Surv(time, status == 2) ~ age + edema + log(bili) + log(albumin) + log(protime)
     with(pbc[1:312, ], baseline("pbc", "bilirubin", bili, trt) +
-      model("pbc", coxph(Surv(time, status == 2) ~ age + edema + log(bili) + log(albumin) + log(protime))) +
+      model("pbc", coxph(mayo, pbc[1:312, ])) +
       curves("pbc", time, status == 2, c("penicillamine", "placebo")[trt]))
   },
   birthwt = function() {
@@ -48,7 +49,7 @@ equal <- list(
       model("birthwt", glm(low ~ lwt + factor(race) + smoke, binomial)))
   },
   epil = function() {
-    fit <- lme4::glmer(y ~ trt + log(base / 4) + log(age) + (1 | subject), MASS::epil, family = poisson)
+    fit <- lme4::glmer(y ~ trt + log(base / 4) + log(age) + (1 | subject), MASS::epil, poisson)
     with(MASS::epil[MASS::epil$period == 1, ], baseline("epil", "age", age, trt)) +
       same(released("epil", "2-mixed")$ratio, exp(lme4::fixef(fit)[-1]))
   },

@@ -1,5 +1,5 @@
-# Writes six public data sets as a hospital would export them, into a folder for each. Record numbers
-# and site codes have leading zeros, extreme results have qualifiers, and a few codes are rare.
+# Writes six public data sets as a hospital would export them, into a folder for each. Numbers and
+# codes have leading zeros, extreme results have qualifiers, and a few codes are rare.
 library(survival)
 
 export <- function(study, table, patient = seq_len(nrow(table))) {

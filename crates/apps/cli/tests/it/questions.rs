@@ -261,3 +261,34 @@ fn a_reviewer_is_told_of_hidden_differences_and_approves_no_changed_folder() {
     home.copy("all/answer.csv", "nearly/answer.csv");
     assert!(approve().stderr.contains("have changed"), "{}", approve().all());
 }
+
+#[test]
+#[ignore = "needs a sandbox"]
+fn an_exact_answer_is_compared_with_the_checked_tables_that_have_left_a_hosted_study() {
+    for has_left in [true, false] {
+        let home = clinic();
+        let ok = |line: &str| home.ok(&Vec::from_iter(line.split(' '))).stdout;
+        let river = "--key k.key --recipient-name River";
+        ok("enclave create st --name Study --purpose Means");
+        ok("review visits.csv --schema d.toml --plan st/plan.toml --by Lin --confirm all");
+        ok(&format!("enclave load st visits.csv --schema d.toml {river}"));
+        for (role, name) in [("researcher", "a"), ("reviewer", "b"), ("reviewer", "c")] {
+            home.write(name, ok(&format!("enclave invite st --{role} {name}")));
+        }
+        let script = "from hosted import *\n\
+                      low = [row for row in read_table('visits') if (row['hba1c'] or 9) < 7]\n\
+                      summary_table('low', low, ['hba1c'])";
+        home.write("main.py", script);
+        ok("enclave submit st main.py --title Means --code a");
+        ok("enclave run st");
+        for reviewer in ["b", "c"].into_iter().filter(|_| has_left) {
+            ok(&format!("enclave review st 1 --code {reviewer} --approve low.csv"));
+        }
+
+        // One more patient has a result below this limit.
+        let query = home.text("q.toml") + "\nwhere = [{ column = 'hba1c', below = 7.005 }]";
+        home.write("q.toml", query);
+        ok(&format!("job run q.toml visits.csv --rules cms --out answer {river}"));
+        assert_eq!(home.text("answer/answer.csv").contains("earlier"), has_left);
+    }
+}

@@ -103,6 +103,41 @@ for (const language of LANGS.split(" ")) {
   });
 }
 
+const CHECKED = `from hosted import *
+patients = read_table("patients")
+table_one("baseline", patients, ["sex"])
+cross_table("sexes", patients, ["sex"])
+`;
+
+async function submit(page, title, name, script) {
+  await page.goto("/");
+  const file = { name, mimeType: "text/plain", buffer: Buffer.from(script) };
+  await page.getByLabel("Your script").setInputFiles(file);
+  await page.getByLabel("What does it compute?").fill(title);
+  await page.getByRole("button", { name: "Submit" }).click();
+  await page.getByRole("heading", { name: title }).waitFor();
+}
+
+test("the library's tables are checked and drawn, and their author can cancel the run", async () => {
+  const author = await signIn("en", "researcher", "Eve");
+  await submit(author, "Baseline", "main.py", CHECKED);
+  await author.getByRole("heading", { name: "sexes.csv" }).waitFor();
+  medveil("enclave run study");
+
+  const reviewer = await signIn("en", "reviewer", "Fay");
+  await reviewer.getByRole("link", { name: "Baseline" }).click();
+  await reviewer.getByText("Checked: Medveil has made these").waitFor();
+  await reviewer.getByRole("img", { name: "Patients by sex" }).waitFor();
+  assert.equal(await reviewer.locator("td mark").count(), 0);
+  assert.ok(await reviewer.getByLabel("sexes.csv").isChecked());
+  await photograph(reviewer, "checked");
+
+  await author.getByRole("button", { name: "Cancel this run" }).click();
+  await author.getByText("Cancelled by its author").waitFor();
+  await reviewer.getByRole("button", { name: "Approve" }).click();
+  await reviewer.getByText("is not waiting for your review").waitFor();
+});
+
 test("signing in keeps the page and the chosen language", async () => {
   const page = await browser.newPage({ locale: "en", baseURL: address });
   await page.goto("/runs/1");
