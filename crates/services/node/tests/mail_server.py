@@ -29,6 +29,7 @@ class Inbox:
         message = email.message_from_bytes(envelope.content, policy=email.policy.default)
         entry = {
             "to": envelope.rcpt_tos,
+            "id": message["message-id"],
             "subject": message["subject"],
             "body": message.get_content(),
             "tls": server.transport.get_extra_info("ssl_object") is not None,

@@ -1,6 +1,6 @@
 //! Sends duties by e-mail.
 
-use std::{collections::BTreeSet, path::Path, sync::Arc};
+use std::{collections::BTreeSet, path::Path, sync::Arc, time::Duration};
 
 use lettre::{Message, message::SinglePart};
 use medveil_ledger::OrganisationId;
@@ -10,6 +10,7 @@ use rustls::{
     crypto::aws_lc_rs::default_provider,
     pki_types::{CertificateDer, pem::PemObject as _},
 };
+use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
 use super::{
@@ -17,7 +18,7 @@ use super::{
     settings::{Login, TlsMode},
     smtp::{Server, SmtpError, Step},
 };
-use crate::{Refusal, Settings, Undelivered, config, duties::OpenDuty, keys};
+use crate::{Refusal, Settings, Undelivered, clock::now_ms, config, duties::OpenDuty, keys};
 
 pub(super) struct Mail {
     server: Server,
@@ -55,10 +56,21 @@ impl Mail {
         Message::builder()
             .from(self.settings.from.0.clone())
             .to(address.parse().ok()?)
-            .message_id(None)
+            .message_id(Some(self.message_id(address, content)))
             .subject(letter::subject(content))
             .singlepart(SinglePart::plain(text))
             .ok()
+    }
+
+    /// The same for each attempt, also after a restart, so that a mailbox can drop a second copy.
+    fn message_id(&self, address: &str, content: &[Notification]) -> String {
+        let notices = content.iter().map(|Notification { duty, stage }| {
+            // A duty without a beginning may return, and is then news again.
+            (&duty.id, stage, duty.due_ms, duty.since_ms.unwrap_or_else(|| now_ms() / DAY_MS))
+        });
+        let notice = serde_json::json!([self.own, address, Vec::from_iter(notices)]);
+        let digest = hex::encode(&Sha256::digest(notice.to_string())[..16]);
+        format!("<{digest}@{}>", self.settings.from.0.email.domain())
     }
 }
 
@@ -90,6 +102,11 @@ impl Channel for Mail {
         let mut recipients = message.envelope().to().iter();
         let sent = recipients.try_for_each(|to| self.server.submit(&from, to.as_ref(), &content));
         sent.map_err(|error| failure(&error))
+    }
+
+    /// More than all timeouts of a dialogue together.
+    fn patience(&self) -> Duration {
+        Duration::from_hours(1)
     }
 
     fn warning(&self, count: usize, Words { en, zh }: Words) -> Undelivered {
@@ -126,6 +143,10 @@ fn failure(SmtpError { step, code, text }: &SmtpError) -> SendFailure {
             "there is no secure connection to the mail server; see the log",
             "无法与邮件服务器建立安全连接，详见日志",
         ),
+        (Step::End, None) => words(
+            "the mail server did not confirm the message, which may have arrived",
+            "邮件服务器未确认收到，邮件可能已经送达",
+        ),
         (_, None) => {
             words("the mail server broke off; see the log", "邮件服务器中断了连接，详见日志")
         }
@@ -138,11 +159,15 @@ fn failure(SmtpError { step, code, text }: &SmtpError) -> SendFailure {
         (_, Some(code)) => words!("the mail server answers {code}", "邮件服务器返回 {code}"),
     };
     match (step, code) {
-        (Step::Login, Some(500..)) => SendFailure { cause, scope: Scope::Login },
-        (Step::Message, _) => SendFailure::rejection(cause),
+        (Step::Login | Step::Sender, Some(500..)) => SendFailure { cause, scope: Scope::Login },
+        (Step::Message | Step::End, Some(500..)) => SendFailure { cause, scope: Scope::Permanent },
+        (Step::End, None) => SendFailure { cause, scope: Scope::Unconfirmed },
+        (Step::Message | Step::End, _) => SendFailure::rejection(cause),
         _ => SendFailure::outage(cause),
     }
 }
 
 /// The destination of duties that reach nobody. Sending there fails, which warns the stewards.
 const NOBODY: &str = "";
+
+const DAY_MS: u64 = 86_400_000;

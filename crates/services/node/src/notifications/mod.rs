@@ -57,6 +57,11 @@ trait Channel: Send + Sync {
     /// Sends one message. Blocks the thread.
     fn send(&self, destination: &str, content: &[Notification]) -> Result<(), SendFailure>;
 
+    /// How long one message may take.
+    fn patience(&self) -> Duration {
+        Duration::from_mins(2)
+    }
+
     /// The warning that so many messages wait.
     fn warning(&self, count: usize, cause: Words) -> Undelivered;
 }
@@ -80,6 +85,10 @@ pub(crate) struct SendFailure {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Scope {
     Destination,
+    /// The destination refuses this message for good.
+    Permanent,
+    /// The destination may have it already.
+    Unconfirmed,
     Channel,
     /// All of the channel, and further attempts could lock its account.
     Login,

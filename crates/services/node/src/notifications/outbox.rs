@@ -4,7 +4,6 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
     sync::Arc,
-    time::Duration,
 };
 
 use medveil_protocol::Duty;
@@ -58,6 +57,9 @@ struct Retry {
     failed_ms: u64,
     backoff_ms: u64,
     cause: Words,
+    scope: Scope,
+    /// The duties and stages that are not tried again, unless others join them.
+    given_up: BTreeSet<(String, Stage)>,
 }
 
 impl Outbox {
@@ -84,7 +86,11 @@ impl Outbox {
         self.login.take_if(|pause| pause.is_due(now_ms));
         let mut outage = self.login.as_ref().map(|pause| SendFailure::outage(pause.cause.clone()));
         for (destination, content) in messages {
-            if self.retries.get(&destination).is_some_and(|retry| !retry.is_due(now_ms)) {
+            if self
+                .retries
+                .get(&destination)
+                .is_some_and(|retry| !retry.is_due(now_ms) || retry.has_given_up(&content))
+            {
                 continue;
             }
             let result = match outage.clone() {
@@ -94,12 +100,12 @@ impl Outbox {
             match result {
                 Ok(()) => self.note_sent(destination, content, now_ms),
                 Err(failure) => {
-                    self.note_failed(destination, failure.cause.clone(), now_ms);
+                    self.note_failed(destination, content, &failure, now_ms);
                     if failure.scope == Scope::Login {
-                        let (cause, backoff_ms) = (failure.cause.clone(), LOGIN_PAUSE_MS);
-                        self.login = Some(Retry { failed_ms: now_ms, backoff_ms, cause });
+                        self.login = Some(Retry::new(&failure, now_ms, LOGIN_PAUSE_MS));
                     }
-                    outage = (failure.scope != Scope::Destination).then_some(failure);
+                    outage =
+                        matches!(failure.scope, Scope::Channel | Scope::Login).then_some(failure);
                 }
             }
         }
@@ -139,13 +145,14 @@ impl Outbox {
         let send = move || drop(sender.send(channel.send(&destination, &content)));
         // If the thread does not start, the receiver fails.
         let _ = std::thread::Builder::new().name("medveil-notify".into()).spawn(send);
-        let answer = tokio::time::timeout(SEND_TIMEOUT, receiver).await.ok().and_then(Result::ok);
+        let answer =
+            tokio::time::timeout(self.channel.patience(), receiver).await.ok().and_then(Result::ok);
         let result = answer.unwrap_or_else(|| {
             Err(SendFailure::outage(words("there was no answer", "对方无响应")))
         });
         result.inspect_err(|failure| {
             let (channel, cause) = (self.channel.name(), &failure.cause.en);
-            tracing::warn!(channel, %cause, "a notification will be retried");
+            tracing::warn!(channel, %cause, "a notification was not sent");
         })
     }
 
@@ -157,10 +164,24 @@ impl Outbox {
         }
     }
 
-    fn note_failed(&mut self, destination: String, cause: Words, failed_ms: u64) {
-        let before = self.retries.get(&destination).map_or(0, |retry| retry.backoff_ms);
-        let backoff_ms = (2 * before).clamp(MIN_BACKOFF_MS, MAX_BACKOFF_MS);
-        self.retries.insert(destination, Retry { failed_ms, backoff_ms, cause });
+    fn note_failed(
+        &mut self,
+        destination: String,
+        content: Vec<Notification>,
+        failure: &SendFailure,
+        now_ms: u64,
+    ) {
+        let before = self.retries.get(&destination);
+        let backoff_ms = 2 * before.map_or(0, |retry| retry.backoff_ms);
+        let mut retry =
+            Retry::new(failure, now_ms, backoff_ms.clamp(MIN_BACKOFF_MS, MAX_BACKOFF_MS));
+
+        // A second copy is better than none, but a third is not.
+        let is_repeated = before.is_some_and(|retry| retry.scope == Scope::Unconfirmed);
+        if failure.scope == Scope::Permanent || failure.scope == Scope::Unconfirmed && is_repeated {
+            retry.given_up = content.into_iter().map(|it| (it.duty.id, it.stage)).collect();
+        }
+        self.retries.insert(destination, retry);
     }
 
     async fn save(&mut self) {
@@ -182,6 +203,20 @@ impl Outbox {
 }
 
 impl Retry {
+    fn new(SendFailure { cause, scope }: &SendFailure, failed_ms: u64, backoff_ms: u64) -> Self {
+        Self {
+            failed_ms,
+            backoff_ms,
+            cause: cause.clone(),
+            scope: *scope,
+            given_up: BTreeSet::new(),
+        }
+    }
+
+    fn has_given_up(&self, content: &[Notification]) -> bool {
+        content.iter().all(|it| self.given_up.contains(&(it.duty.id.clone(), it.stage)))
+    }
+
     /// A clock that is set back does not prolong the pause.
     fn is_due(&self, now_ms: u64) -> bool {
         now_ms.abs_diff(self.failed_ms) >= self.backoff_ms
@@ -210,7 +245,6 @@ const REMINDER_MS: u64 = 2 * 86_400_000;
 /// The same for what cannot be made up for afterwards. It must not be lost in a weekend.
 const LAPSE_REMINDER_MS: u64 = 7 * 86_400_000;
 
-const SEND_TIMEOUT: Duration = Duration::from_secs(120);
 const MIN_BACKOFF_MS: u64 = 5_000;
 const MAX_BACKOFF_MS: u64 = 300_000;
 const LOGIN_PAUSE_MS: u64 = 3_600_000;

@@ -37,8 +37,10 @@ pub(super) enum Step {
     Connection,
     Login,
     Sender,
-    /// The recipient, or the content.
+    /// The recipient, or the beginning of the content.
     Message,
+    /// The reply to the whole content. Without one, the server may have taken the message.
+    End,
 }
 
 #[derive(Debug)]
@@ -73,9 +75,14 @@ impl Server {
 
         session.step = Step::Message;
         session.command(format!("RCPT TO:<{to}>"), COMPLETED)?;
+        session.wait_at_most(DATA_TIMEOUT)?;
         session.command("DATA", CONTINUE)?;
+
+        session.step = Step::End;
+        session.wait_at_most(END_TIMEOUT)?;
         session.command(with_end_mark(message), COMPLETED)?;
         // The message is accepted, whatever follows.
+        let _ = session.wait_at_most(SHORT_TIMEOUT);
         let _ = session.command("QUIT", COMPLETED);
         Ok(())
     }
@@ -107,11 +114,11 @@ impl Server {
     fn connect(&self) -> io::Result<TcpStream> {
         let mut socket: io::Result<TcpStream> = Err(io::ErrorKind::NotFound.into());
         for address in (self.host.as_str(), self.port).to_socket_addrs()? {
-            socket = socket.or_else(|_| TcpStream::connect_timeout(&address, TIMEOUT));
+            socket = socket.or_else(|_| TcpStream::connect_timeout(&address, SHORT_TIMEOUT));
         }
         let socket = socket?;
-        socket.set_read_timeout(Some(TIMEOUT))?;
-        socket.set_write_timeout(Some(TIMEOUT))?;
+        socket.set_read_timeout(Some(REPLY_TIMEOUT))?;
+        socket.set_write_timeout(Some(BLOCK_TIMEOUT))?;
         Ok(socket)
     }
 
@@ -125,6 +132,14 @@ impl Server {
 impl Step {
     fn broken(self, error: &io::Error) -> SmtpError {
         SmtpError { step: self, code: None, text: error.to_string() }
+    }
+}
+
+impl Session<TlsStream> {
+    /// Sets the time for the following replies.
+    fn wait_at_most(&self, time: Duration) -> Result<(), SmtpError> {
+        let socket = &self.stream.get_ref().sock;
+        socket.set_read_timeout(Some(time)).map_err(|error| self.step.broken(&error))
     }
 }
 
@@ -196,7 +211,16 @@ const COMPLETED: u16 = 2;
 const CONTINUE: u16 = 3;
 
 const MAX_REPLY: u64 = 64 << 10;
-const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// For connecting and for leaving, on which no message depends.
+const SHORT_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The times of RFC 5321, 4.5.3.2: for the greeting and most replies, for that to `DATA`, for
+/// sending a block, and for the reply to the final dot. A gateway may scan the message meanwhile.
+const REPLY_TIMEOUT: Duration = Duration::from_mins(5);
+const DATA_TIMEOUT: Duration = Duration::from_mins(2);
+const BLOCK_TIMEOUT: Duration = Duration::from_mins(3);
+const END_TIMEOUT: Duration = Duration::from_mins(10);
 
 #[cfg(test)]
 mod tests {

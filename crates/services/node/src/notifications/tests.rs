@@ -147,6 +147,23 @@ async fn a_refused_login_is_repeated_once_an_hour_however_many_messages_come() {
     assert_eq!(attempts, [0, 60, 120]);
 }
 
+#[tokio::test]
+async fn a_refused_message_is_not_repeated_and_an_unconfirmed_one_only_once() {
+    for (scope, expected) in [(Scope::Permanent, &[0, 169][..]), (Scope::Unconfirmed, &[0, 1, 169])]
+    {
+        let folder = tempfile::tempdir().unwrap();
+        let channel = Arc::new(Recorder { failure: Some(scope), ..Recorder::default() });
+        let mut outbox = Outbox::open(folder.path().join("sent.json"), channel.clone());
+        let mut attempts = Vec::new();
+        for hour in 0..200 {
+            assert!(outbox.deliver(addressed(&[ANNA], WEEK), hour * HOUR).await.is_some());
+            attempts.extend(channel.take().iter().map(|_| hour));
+        }
+        // That the duty is overdue is another notice.
+        assert_eq!(attempts, expected);
+    }
+}
+
 fn settings(lines: &str) -> Result<MailSettings, toml::de::Error> {
     toml::from_str(&format!("server = '127.0.0.1'\nfrom = 'Medveil <node@example.org>'\n{lines}"))
 }
@@ -283,4 +300,20 @@ async fn no_mail_is_sent_without_tls_a_trusted_certificate_and_the_right_login()
         let warning = warning.unwrap().words().en;
         assert!(warning.contains(cause) && server.inbox().is_empty(), "{mode}: {warning}");
     }
+}
+
+#[tokio::test]
+#[ignore = "needs aiosmtpd"]
+async fn each_notice_has_one_message_id_however_often_it_is_sent() {
+    let mut server = MailServer::stopped();
+    server.start("starttls");
+    let mut duties = addressed(&[ANNA], WEEK);
+    duties.get_mut(ANNA).unwrap()[0].since_ms = Some(0);
+    for now_ms in [0, HOUR, 2 * WEEK] {
+        server.outbox("medveil", "ca-file = 'mail.crt'").deliver(duties.clone(), now_ms).await;
+        std::fs::remove_file(server.folder.path().join("sent.json")).unwrap();
+    }
+    let [first, again, overdue] = server.inbox().try_into().unwrap();
+    assert!(first["id"] == again["id"] && first["id"] != overdue["id"]);
+    assert!(!first["id"].as_str().unwrap().contains("localhost"), "{first}");
 }

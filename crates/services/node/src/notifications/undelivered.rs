@@ -16,8 +16,8 @@ reasons! {
             /// The cause in Chinese.
             zh: String
         } = "notifications.mail",
-            "e-mails about duties wait and will be retried ({count}): {en}",
-            "{count} 封待办通知邮件未能发出，将自动重试：{zh}";
+            "e-mails about duties could not be sent ({count}): {en}",
+            "{count} 封待办通知邮件未能发出：{zh}";
         /// Duties could not be posted to the webhook.
         Webhook {
             /// Their number.
