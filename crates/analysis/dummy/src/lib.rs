@@ -17,8 +17,8 @@
 //! appear with probability below `DELTA / h`. Every other change is covered by the noise, at
 //! `epsilon / h`. The histograms compose, and generation reads only the profile.
 //!
-//! Ranges of numbers and years that are fixed in advance get noise even if they are empty. They are chosen by
-//! their noisy counts alone, so they cost no delta, and need fewer patients. ∎
+//! Ranges of numbers and years that are fixed in advance get noise even if they are empty. They are
+//! chosen by their noisy counts alone, so they cost no delta, and need fewer patients. ∎
 //!
 //! A cell may depend on the patient's rows in other tables, as the days since their index date do.
 //! This assumes a secret seed, and that a key through which rows are linked has one patient.

@@ -48,7 +48,8 @@ impl Sample {
         Ok(Self { salt: random.seed(), one_in: 1 + estimate / PATIENTS })
     }
 
-    /// The earliest date of each sampled patient in the last of these tables. The others lead to it.
+    /// The earliest date of each sampled patient in the last of these tables. The others lead to
+    /// it.
     pub(crate) fn index_dates(
         &self,
         tables: &[Table],

@@ -49,7 +49,8 @@ pub struct Column {
     pub label: Option<String>,
 }
 
-/// How every cell of a column is written, in the real and the dummy tables. An empty one is missing.
+/// How every cell of a column is written, in the real and the dummy tables. An empty one is
+/// missing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Format {

@@ -48,7 +48,8 @@ pub enum EnclaveError {
     #[coded("enclave.state", "接收方台账尚未登记这批数据；请托管方重新运行 `medveil enclave load`")]
     NotEntered,
     #[error(
-        "`{0}` no longer has the type that was confirmed; correct the export, or run `medveil review`"
+        "`{0}` no longer has the type that was confirmed; correct the export, or run `medveil \
+         review`"
     )]
     #[coded(
         "enclave.table",
@@ -61,7 +62,8 @@ pub enum EnclaveError {
     #[coded("enclave.table", "无法判断 `{_0}` 中日和月的先后；请指定 --date-order")]
     DateOrder(String),
     #[error(
-        "the times of `{0}` have a zone, and those of `{1}` have none; give the hospital's with --time-zone"
+        "the times of `{0}` have a zone, and those of `{1}` have none; give the hospital's with \
+         --time-zone"
     )]
     #[coded(
         "enclave.table",

@@ -86,7 +86,8 @@ impl Script {
         self.interpreter
     }
 
-    /// Runs the script, with the tables in its folder `data`. Its own files replace those of the `library`.
+    /// Runs the script, with the tables in its folder `data`. Its own files replace those of the
+    /// `library`.
     pub fn run(
         &self,
         sandbox: &Sandbox,

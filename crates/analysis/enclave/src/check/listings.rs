@@ -177,7 +177,8 @@ impl Listings {
         for Listing { output, fields, is_transposed } in &self.listings {
             let fields = Vec::from_iter(fields.iter().map(|at| &self.fields[*at]));
 
-            // The rarest values lead to the patients. A numbering of the lines may be rare by chance.
+            // The rarest values lead to the patients. A numbering of the lines may be rare by
+            // chance.
             let starts = fields.iter().flat_map(|it| it.columns.iter().map(move |own| (*it, *own)));
             let size =
                 |field: &Field, place| self.sets(field, place).map(<[u64]>::len).sum::<usize>();

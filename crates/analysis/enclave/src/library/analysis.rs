@@ -80,7 +80,8 @@ pub(super) fn answer(
     };
     let answer = ask(&told)?;
 
-    // The cells that only the history hides are those of the few patients by whom two tables differ.
+    // The cells that only the history hides are those of the few patients by whom two tables
+    // differ.
     if answer.hides_differences() && ask(&Told::default())?.to_csv() != answer.to_csv() {
         return Err(JobError::Disclosure(phrase!(
             "its patients differ by too few from those of an earlier table",
@@ -108,7 +109,9 @@ fn question(record: &Record) -> Value {
         Vec::from_iter(variables.map(entry))
     };
     let name = |role| record.with_role(role).next().map(|variable| &variable.name);
-    let mut query = json!({ "title": "Script", "from": "rows", "patient": PATIENT, "by": list(&[Role::Group]) });
+    let mut query = json!({
+        "title": "Script", "from": "rows", "patient": PATIENT, "by": list(&[Role::Group]),
+    });
     for variable in record.variables.iter().filter(|variable| !variable.has_labels()) {
         query["columns"][&variable.name] = json!({ "type": "number", "decimal": "point" });
     }

@@ -44,7 +44,9 @@ pub(super) fn find(
     let judge = |record: &&Record| {
         if record.patients.labels.iter().any(|patient| patients.contains(patient.as_str())) {
             return Err(phrase!(
-                "a row names no patient of the study; keep the patients' column as it is, and in R select rows with `subset` or `which`, since a missing condition gives an empty row",
+                "a row names no patient of the study; keep the patients' column as it is, and in \
+                 R select rows with `subset` or `which`, since a missing condition gives an empty \
+                 row",
                 "有数据行未对应到本研究的患者；请原样保留患者列；在 R 中请用 `subset` 或 `which` 选取行，因为条件缺失会产生空行"
             ));
         }

@@ -118,7 +118,8 @@ impl Record {
         record.check_outcome().map(|()| record)
     }
 
-    /// R takes 1 and 2 for censored and dead, so any other coding than 0 and 1 may mean the opposite.
+    /// R takes 1 and 2 for censored and dead, so any other coding than 0 and 1 may mean the
+    /// opposite.
     fn check_outcome(&self) -> Result<(), Message> {
         let has_times = matches!(self.kind, Kind::Survival | Kind::Cox);
         if has_times && self.with_role(Role::Time).next().is_none() {
@@ -152,7 +153,8 @@ impl Variable {
             (&self.name, self.values.labels.iter().filter(|it| !it.is_empty()));
         if self.has_labels() && !labels.all(|label| is_name(label)) {
             return Err(phrase!(
-                "a category of `{name}` is longer than {LONGEST_NAME} letters, or has invisible ones",
+                "a category of `{name}` is longer than {LONGEST_NAME} letters, or has invisible \
+                 ones",
                 "`{name}` 的某个类别超过 {LONGEST_NAME} 个字符，或含有不可见字符"
             ));
         }
@@ -182,7 +184,8 @@ fn check_names(variables: &[String], steps: &[String]) -> Result<(), Message> {
         && variables.iter().chain(steps).all(|name| is_name(name));
     is_valid.then_some(()).ok_or_else(|| {
         phrase!(
-            "a table has at most {MOST_VARIABLES} variables or steps, each with a short name of its own",
+            "a table has at most {MOST_VARIABLES} variables or steps, each with a short name of \
+             its own",
             "每张表最多 {MOST_VARIABLES} 个变量或步骤，且名称须简短、互不重复"
         )
     })

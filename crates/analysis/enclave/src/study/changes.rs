@@ -54,7 +54,8 @@ impl DataChange {
         };
         words(
             cause.en
-                + " Any figure that has changed since then describes them, and so does the choice of tables that are now withheld.",
+                + " Any figure that has changed since then describes them, and so does the choice \
+                   of tables that are now withheld.",
             cause.zh + "此后发生变化的任何数字，以及哪些表因此不予给出，都会暴露这些患者的信息。",
         )
     }

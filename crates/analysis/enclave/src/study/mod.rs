@@ -10,8 +10,8 @@
 //! heart/memory/         empty, except to the process that loads tables
 //! ```
 //!
-//! Data, scripts and outputs are encrypted. A step writes its files and then replaces `state`, under a
-//! lock, so a crash leaves the step either done or undone.
+//! Data, scripts and outputs are encrypted. A step writes its files and then replaces `state`,
+//! under a lock, so a crash leaves the step either done or undone.
 
 mod changes;
 mod data;

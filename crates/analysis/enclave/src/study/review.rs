@@ -171,7 +171,8 @@ impl Held {
         let elsewhere = self.holdings.as_ref().and_then(Holdings::warning);
         let later = self.uncompared_runs.iter().map(|run| {
             words!(
-                "The tables of run {run} left after this run, so they were not compared with these.",
+                "The tables of run {run} left after this run, so they were not compared with \
+                 these.",
                 "第 {run} 次运行的统计表在本次运行之后才放行，未与本次结果比对。"
             )
         });

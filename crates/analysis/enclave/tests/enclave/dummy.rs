@@ -83,7 +83,8 @@ fn a_number_keeps_its_range_although_no_part_of_it_is_as_common_as_a_category_mu
     assert!((5..17).contains(&profile.hidden_percentages()[0][1].unwrap()));
 }
 
-/// Patients with an operation between 2003 and 2012 at one of four sites, and yearly visits after it.
+/// Patients with an operation between 2003 and 2012 at one of four sites, and yearly visits after
+/// it.
 fn operations(patients: u64) -> ([Table; 2], Hospital) {
     let column = |name: &str, values| Column {
         name: name.into(),

@@ -20,7 +20,8 @@ const RULES: AnswerRules =
 const EXACT: AnswerPlan = AnswerPlan::Exact(RULES);
 const REFUSED: Option<&str> = Some("custodian.exact_answer");
 
-/// Gives the researcher the number of women among all who have not objected. Their numbers are even.
+/// Gives the researcher the number of women among all who have not objected. Their numbers are
+/// even.
 fn count_women(world: &World, plan: AnswerPlan) {
     let mut terms = research(&world.chain(), [world.dataset]);
     (terms.plan, terms.release) = (plan.to_digest(), ReleaseModel::Enclave);

@@ -100,7 +100,8 @@ pub fn print_types(tables: &[Table], changed: &[String], console: &Console) {
     if columns.clone().any(|(table, it)| it.format == Format::Instant && table.time_zone.is_none())
     {
         console.warn(console.text(
-            "scripts get these times in UTC, where a day may not be the hospital's; give --time-zone",
+            "scripts get these times in UTC, where a day may not be the hospital's; give \
+             --time-zone",
             "脚本读到的是 UTC 时间，其日期可能与医院当地不同；请指定 --time-zone",
         ));
     }
