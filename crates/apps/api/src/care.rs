@@ -17,8 +17,8 @@ use medveil_node::{
     index::{ObjectFilter, Page},
 };
 use medveil_protocol::{
-    Empty,
-    care::{Referral, ReferralCode, ReferralRequest},
+    Empty, build,
+    care::{CarePermission, Referral, ReferralCode, ReferralRequest},
 };
 use serde::de::DeserializeOwned;
 
@@ -90,6 +90,16 @@ pub(crate) async fn view(State(app): State<App>, request: Request) -> Result<Res
     let unnamed = || hex::encode(&session.account.0[..6]);
     view.viewer = Some(person.and_then(|person| person.name).unwrap_or_else(unnamed));
     Ok(reply::json(&view))
+}
+
+/// Answers an open page, which must close when its permission ends. Nothing is recorded.
+pub(crate) async fn permission(
+    State(app): State<App>,
+    request: Request,
+) -> Result<Response, Problem> {
+    let (session, custody, referral) = read::<Referral>(&app, request).await?;
+    let withheld = custody.referral_permission(&referral, viewer(&session, false)?).await?;
+    Ok(reply::json(&build!(CarePermission { withheld })))
 }
 
 /// The same records as a FHIR document, for the receiving hospital's own system.

@@ -2,7 +2,8 @@
 
 use axum::{Extension, extract::State, http::Uri, response::Response};
 use medveil_ledger::state::account::Account;
-use medveil_protocol::List;
+use medveil_node::duties::OpenDuty;
+use medveil_protocol::{DutyKind, List};
 
 use crate::{
     access::{find, visitor::Reader},
@@ -24,5 +25,21 @@ pub(crate) async fn list(
     let account = find::<Account>(&app, &id).await?.ok_or_else(|| Problem::of("access.sign_in"))?;
     let open = app.node().duties(app.custody(), |open| open.falls_to(id, &account)).await;
     let open = open.map_err(|_| Problem::of("node.not_ready"))?;
+    Ok(reply::json(&List::new(open.into_iter().map(|open| open.duty).collect(), None)))
+}
+
+/// Lists the deletions and destructions that the account's organisation waits for.
+pub(crate) async fn owed(
+    State(app): State<App>,
+    uri: Uri,
+    reader: Option<Extension<Reader>>,
+) -> Result<Response, Problem> {
+    Params::read(&uri, &[])?;
+    let own = signed_in(reader)?.organisation;
+    let is_owed = |OpenDuty { duty, .. }: &OpenDuty| {
+        matches!(duty.kind, DutyKind::Deletion | DutyKind::Destruction)
+            && duty.requested_by == Some(own)
+    };
+    let open = app.node().duties(None, is_owed).await.map_err(|_| Problem::of("node.not_ready"))?;
     Ok(reply::json(&List::new(open.into_iter().map(|open| open.duty).collect(), None)))
 }

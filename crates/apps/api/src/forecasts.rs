@@ -13,7 +13,7 @@ use medveil_ledger::{
     action::RequestSubmit,
     state::{contract::Contract, request::Subject},
 };
-use medveil_protocol::{Forecast, ForecastRequest, Outcome, Refused, build};
+use medveil_protocol::{Forecast, ForecastRequest, Outcome, build};
 
 use crate::{
     access::{self, visitor::Visitor},
@@ -22,8 +22,7 @@ use crate::{
     problem::Problem,
     query::Params,
     rehearsal::Rehearsal,
-    reply,
-    transactions::outcome_value,
+    reply, views,
 };
 
 /// The maximum size of a body.
@@ -65,12 +64,9 @@ pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Res
     rehearsal.assume(&app, &question.ask.contract, approve).await?;
     let action = RequestSubmit { ask: question.ask }.into();
     let (outcome, height) = rehearsal.act(&app, account, action).await?;
-    let mut outcome = outcome_value(&outcome);
-    if let Outcome::Refused(Refused { facts: Some(facts), .. }) = &mut outcome {
-        facts.remove(CONSENTS);
-    }
+    let outcome = match outcome {
+        medveil_ledger::Outcome::Applied => Outcome::Applied,
+        medveil_ledger::Outcome::Refused(refusal) => Outcome::Refused(views::reason(&refusal)),
+    };
     Ok(reply::json(&build!(Forecast { height, approvals, outcome })))
 }
-
-/// The fact of `decision.coverage` that says how many patients have agreed.
-const CONSENTS: &str = "permits";

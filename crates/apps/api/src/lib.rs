@@ -127,6 +127,7 @@ mod surveillance;
 mod tls;
 mod transactions;
 mod unread_body;
+mod views;
 
 use std::{future::Future, io, pin::pin, time::Duration};
 

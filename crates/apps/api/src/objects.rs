@@ -19,9 +19,10 @@ use medveil_ledger::{
         parameters::Parameters, proposal::Proposal, release::Release, request::Request,
         validators::ValidatorSet, voting_period::VotingPeriod,
     },
+    view::Stage,
 };
 use medveil_node::read::ReadError;
-use medveil_protocol::{Delivery, WithDelivery, WithNonce, WithStatus, build};
+use medveil_protocol::{Delivery, Record, WithDelivery, WithNonce, WithStage, WithStatus, build};
 
 use crate::{
     access::visitor::Reader,
@@ -33,7 +34,7 @@ use crate::{
     problem::Problem,
     proof::Wanted,
     query::{Params, bad, bad_path, hex_id},
-    reply,
+    reply, views,
 };
 
 pub(crate) async fn members(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
@@ -84,7 +85,6 @@ macro_rules! lists {
 lists! {
     datasets: Dataset, DatasetId;
     consents: Consent, ConsentId;
-    contracts: Contract, ContractId;
     accesses: Access, AccessId;
     challenges: Challenge, ChallengeId;
     incidents: Incident, IncidentId;
@@ -110,14 +110,33 @@ pub(crate) async fn requests(
     let keep = |request: &Request| status.is_none_or(|status| status == request.status.name());
     let (items, next) = listed_if::<Request>(&app, &params, ObjectKind::Request, id, keep).await?;
     let mut visible = Vec::with_capacity(items.len());
-    for item in items {
+    for (item, stage) in with_stages(&app, ObjectKind::Request, items).await? {
         let id = hex_id(&item.id)?;
         if is_visible(&app, reader.as_deref(), id).await? {
             let delivery = Some(delivery(&app, id).await?);
-            visible.push(item.with(build!(WithDelivery { delivery })));
+            visible.push(item.with(build!(WithDelivery { stage, delivery })));
         }
     }
     Ok(reply::part(visible, next))
+}
+
+pub(crate) async fn contracts(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
+    let id = |object: &ObjectRef| Some(ContractId(object.id));
+    let (items, next) = listed::<Contract>(&app, &uri, ObjectKind::Contract, id).await?;
+    let items = with_stages(&app, ObjectKind::Contract, items).await?.into_iter();
+    let items = items.map(|(item, stage)| item.with(build!(WithStage { stage })));
+    Ok(reply::part(items.collect(), next))
+}
+
+/// Pairs listed records with their present stages.
+async fn with_stages<R>(
+    app: &App,
+    kind: ObjectKind,
+    items: Vec<Record<R>>,
+) -> Result<Vec<(Record<R>, Option<Stage>)>, Problem> {
+    let ids = items.iter().map(|item| hex_id(&item.id).map(|Digest(id)| ObjectRef { kind, id }));
+    let objects: Vec<_> = ids.collect::<Result<_, _>>()?;
+    Ok(items.into_iter().zip(views::stages(app, &objects).await?).collect())
 }
 
 /// The present progress of a request's releases. No proof covers it.
@@ -142,8 +161,11 @@ pub(crate) async fn request(
         return Err(Problem::of("access.role").detail("this request is about one patient"));
     }
     let delivery = delivery(&app, id).await?;
+    let stage = views::stages(&app, &[ObjectRef::request(id)]).await?.pop().flatten();
     get_with::<Request, _>(&app, id, digest.to_string(), &uri, &headers, |item, _| {
-        build!(WithDelivery { delivery: (item.version == item.versions).then_some(delivery) })
+        let is_latest = item.version == item.versions;
+        let (stage, delivery) = (stage.filter(|_| is_latest), is_latest.then_some(delivery));
+        build!(WithDelivery { stage, delivery })
     })
     .await
 }
@@ -162,9 +184,9 @@ pub(crate) async fn releases(
     let id = |object: &ObjectRef| Some(ReleaseId(object.id));
     let (items, next) = listed::<Release>(&app, &uri, ObjectKind::Release, id).await?;
     let mut visible = Vec::with_capacity(items.len());
-    for item in items {
+    for (item, stage) in with_stages(&app, ObjectKind::Release, items).await? {
         if is_visible(&app, reader.as_deref(), item.value.request).await? {
-            visible.push(item);
+            visible.push(item.with(build!(WithStage { stage })));
         }
     }
     Ok(reply::part(visible, next))

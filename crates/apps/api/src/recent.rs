@@ -71,6 +71,8 @@ impl Question {
         let (path, headers) = (request.uri().path(), request.headers());
         let is_plain = request.method() == Method::GET
             && request.extensions().get::<Reader>().is_none()
+            // The operator and the public have no account, and get different views.
+            && !path.ends_with("/view")
             && !accepts(headers, EVIDENCE)
             && !accepts(headers, "text/event-stream");
         let follows = PATHS.iter().any(|start| {

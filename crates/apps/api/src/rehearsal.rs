@@ -1,15 +1,16 @@
 //! Dry runs: executes an action against the current state, without submitting it.
 
-use std::{collections::BTreeMap, time::Instant};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Instant,
+};
 
 use medveil_ledger::{
-    AccountId, Action, BlockContext, Body, Canonical as _, ExecuteError, Key, Missing, Outcome,
-    RelyingParty, SigningKey, Snapshot, Verified, Versioned, execute_block,
-    state::{
-        Record,
-        account::{Account, KeySet},
-        key,
-    },
+    AccountId, Action, BlockContext, Canonical as _, ExecuteError, Key, Missing, ObjectRef,
+    Outcome, Snapshot, Versioned,
+    state::Record,
+    try_action,
+    view::{View, Visitor, view},
 };
 
 use crate::{
@@ -65,42 +66,39 @@ impl Rehearsal {
         account: AccountId,
         action: Action,
     ) -> Result<(Outcome, u64), Problem> {
-        // This key signs nothing outside of rehearsals, so everybody may know it.
-        let signer = SigningKey::ed25519([7; 32]);
-        let keys = KeySet::of(signer.public());
-        self.assume(app, &account, |account: &mut Account| account.keys = keys).await?;
-        let nonce_key = key::nonce(&account);
-        let (tip, values) = app.node().engine().get(vec![key_of(nonce_key)]).await?;
-        let stored = values.into_iter().next().flatten().map(|bytes| bytes.to_vec());
-        let nonce = stored.as_deref().map_or(Ok(0), u64::decode);
-        // The rules must see this nonce, also if the account acts meanwhile.
-        self.state.insert(nonce_key, stored);
-        let nonce = nonce.map_err(|_| Problem::of("state.unreadable"))?;
-        let (chain, height) = (app.node().rules().chain(), tip.height + 1);
-        let signed =
-            Body { chain, account, signer: signer.public(), nonce, expires: height, action }
-                .sign(&signer);
-        let party = RelyingParty { id: String::new(), origins: Vec::new() };
-        let signed = Verified::check(signed, &party).map_err(|_| Problem::of("node.not_ready"))?;
-        // The tip of a resting chain is older than the next block will be.
-        let time_ms = tip.time.max(medveil_node::clock::now_ms());
-        let mut block = BlockContext { chain, height, epoch: tip.epoch, time_ms, epoch_end: false };
+        let block = next_block(app).await?;
         loop {
-            match execute_block(&block, std::slice::from_ref(&signed), &self) {
-                Ok(done) => {
-                    let receipt = done.receipts.into_iter().next();
-                    let receipt = receipt.ok_or_else(|| Problem::of("node.not_ready"))?;
-                    return Ok((receipt.outcome, height));
-                }
+            match try_action(&block, &self, account, action.clone()) {
+                Ok(mut done) => return Ok((done.receipts.remove(0).outcome, block.height)),
                 Err(ExecuteError::Missing(keys)) => self.load(app, keys).await?,
-                // The next block is the first one of an epoch.
-                Err(ExecuteError::Context { state_epoch, .. }) if state_epoch != block.epoch => {
-                    block.epoch = state_epoch;
-                }
                 Err(_) => {
                     return Err(Problem::of("access.account").detail("this account cannot act now"));
                 }
             }
+        }
+    }
+
+    /// The views of these objects, each `None` if it does not exist.
+    pub(crate) async fn views(
+        mut self,
+        app: &App,
+        objects: &[ObjectRef],
+        visitor: Option<Visitor>,
+    ) -> Result<Vec<Option<View>>, Problem> {
+        let block = next_block(app).await?;
+        loop {
+            // One read serves all objects, so a list needs no more of them than an item.
+            let (mut views, mut missing) = (Vec::new(), BTreeSet::new());
+            for object in objects {
+                match view(&block, &self, *object, visitor) {
+                    Ok(found) => views.push(found),
+                    Err(keys) => missing.extend(keys),
+                }
+            }
+            if missing.is_empty() {
+                return Ok(views);
+            }
+            self.load(app, missing.into_iter().collect()).await?;
         }
     }
 
@@ -122,4 +120,13 @@ impl Rehearsal {
         }
         Ok(())
     }
+}
+
+/// The block in which an action of now would be.
+async fn next_block(app: &App) -> Result<BlockContext, Problem> {
+    let (tip, _) = app.node().engine().get(Vec::new()).await?;
+    // The tip of a resting chain is older than the next block will be.
+    let time_ms = tip.time.max(medveil_node::clock::now_ms());
+    let (chain, height) = (app.node().rules().chain(), tip.height + 1);
+    Ok(BlockContext { chain, height, epoch: tip.epoch, time_ms, epoch_end: false })
 }

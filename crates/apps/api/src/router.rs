@@ -57,7 +57,7 @@ use crate::{
     query::EVIDENCE,
     recent::Question,
     recipients, sandboxes, sources, staff, state, statements, status, studies, submit,
-    surveillance, transactions,
+    surveillance, transactions, views,
 };
 
 macro_rules! handlers {

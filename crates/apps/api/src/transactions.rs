@@ -123,7 +123,8 @@ pub(crate) async fn outcome(app: &App, row: &TransactionRow) -> Result<Outcome, 
     let Some(name) = &row.refusal else { return Ok(Outcome::Applied) };
     let block = app.node().engine().block(row.place.height).await;
     let receipt = block.as_ref().and_then(|block| receipt(block, row.place));
-    Ok(receipt.map_or_else(|| refused(name, None), |receipt| outcome_value(&receipt.outcome)))
+    let by_name = || Outcome::Refused(refused(name, None));
+    Ok(receipt.map_or_else(by_name, |receipt| outcome_value(&receipt.outcome)))
 }
 
 /// The fields that the index contains.
@@ -136,7 +137,10 @@ fn brief(row: &TransactionRow) -> TransactionBody {
         account: Some(row.account),
         organisation: row.organisation,
         action: build!(ActionFields { name: row.action.clone(), fields: Map::new() }),
-        outcome: row.refusal.as_deref().map_or(Outcome::Applied, |name| refused(name, None)),
+        outcome: row
+            .refusal
+            .as_deref()
+            .map_or(Outcome::Applied, |name| Outcome::Refused(refused(name, None))),
         signer: None,
         nonce: None,
         expires: None,
@@ -184,12 +188,12 @@ pub(crate) fn outcome_value(outcome: &medveil_ledger::Outcome) -> Outcome {
     match outcome {
         medveil_ledger::Outcome::Applied => Outcome::Applied,
         medveil_ledger::Outcome::Refused(refusal) => {
-            refused(&refusal.name, Some(refusal.facts.as_slice().into()))
+            Outcome::Refused(refused(&refusal.name, Some(refusal.facts.as_slice().into())))
         }
     }
 }
 
-fn refused(name: &str, facts: Option<Facts>) -> Outcome {
+pub(crate) fn refused(name: &str, facts: Option<Facts>) -> Refused {
     let title_zh = chinese(name).map(str::to_owned);
-    Outcome::Refused(build!(Refused { name: name.to_owned(), title_zh, facts }))
+    build!(Refused { name: name.to_owned(), title_zh, facts })
 }

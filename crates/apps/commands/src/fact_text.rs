@@ -1,16 +1,13 @@
 //! The ledger's facts as people read them.
 
-use crate::command::consortium::evidence::time;
+use medveil_ledger::Facts;
 
-/// The facts that are moments. Others that end in `_ms` are durations.
-const MOMENTS: [&str; 8] =
-    ["asked", "due", "from", "not_after", "not_before", "now", "ready", "until"];
+use crate::command::consortium::evidence::time;
 
 /// A fact's name and value. A moment is followed by its date and time.
 pub(crate) fn fact_text(name: &str, value: &str) -> String {
-    let is_moment = name.strip_suffix("_ms").is_some_and(|stem| MOMENTS.contains(&stem));
     match value.parse() {
-        Ok(time_ms) if is_moment => format!("{name} {value} = {}", time(time_ms)),
+        Ok(time_ms) if Facts::is_moment(name) => format!("{name} {value} = {}", time(time_ms)),
         _ => format!("{name} {value}"),
     }
 }

@@ -35,7 +35,7 @@ const MENU: &[Entry] = &[
     entry(&["/care"], Text::new("Referrals", "转诊调阅"), &["steward"], &["steward"]),
     entry(&["/requests"], Text::new("Applications", "申请"), &["researcher"], STAFF),
     entry(
-        &["/releases", "/accesses", "/recipients"],
+        &["/releases", "/accesses", "/recipients", "/deletions"],
         Text::new("Releases", "发布包"),
         DATA_USERS,
         STAFF,

@@ -24,8 +24,16 @@ pub(crate) fn created<R, X>(record: &Record<R, X>) -> Html {
 }
 
 /// The facts of an event or a refusal.
-pub(crate) fn recorded(recorded: &Facts) -> Html {
+pub(crate) fn recorded(look: &Look, recorded: &Facts) -> Html {
     facts(recorded.iter().map(|(name, value)| match value {
+        FactValue::Number(ms) if let Some(stem) = name.strip_suffix("_ms") => {
+            let shown = if Facts::is_moment(name) {
+                time(*ms)
+            } else {
+                html! { (span(look, *ms)) }
+            };
+            (stem.to_owned(), shown)
+        }
         FactValue::Number(number) => (name.to_owned(), html! { (number) }),
         text => (name.to_owned(), id(&text.to_string())),
     }))

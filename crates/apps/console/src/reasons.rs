@@ -138,8 +138,8 @@ fn with_values(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<
         },
         "decision.revision" => html! {
             (look.say(
-                "The contract's terms have changed since you opened the form.",
-                "填写期间合同条款已更新。"
+                "The contract's terms have changed.",
+                "合同条款已更新。"
             ))
         },
         "decision.rate" => html! {
@@ -244,6 +244,10 @@ fn advice(look: &Look, name: &str) -> Option<&'static str> {
         ),
         "project.no_extension" => look
             .say("Ask its publisher to extend the contract first.", "请先联系订立方延长合同期限。"),
+        "project.nothing_to_attest" => look.say(
+            "A delivery can be confirmed only after it has been downloaded.",
+            "须先下载相应的交付，才能确认删除。",
+        ),
         "decision.rate" => look.say("Try again later.", "请稍后再试。"),
         "decision.awaiting" => look.say("Try again once it has signed.", "请待其会签后再申请。"),
         _ => return None,

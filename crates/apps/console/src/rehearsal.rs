@@ -4,7 +4,7 @@
 //! or sent to the members. The answer can differ from the later one, because others act meanwhile.
 //!
 //! ```text
-//! act(account, action) --> execute_block --> these keys are missing
+//! act(account, action) ---> try_action ----> these keys are missing
 //!            ^                                  | GET /api/v1/state/{key}, as the visitor
 //!            '----------------------------------'
 //!                               ... until it says: applied, or refused with a reason
@@ -14,15 +14,15 @@ use std::collections::BTreeMap;
 
 use futures::future::try_join_all;
 use medveil_ledger::{
-    AccountId, Action, BlockContext, Body, Canonical as _, Digest, Event, ExecuteError, Key,
-    Missing, Outcome, PublicKey, RelyingParty, SigningKey, Snapshot, Verified, Versioned,
-    execute_block,
+    AccountId, Action, BlockContext, Canonical as _, Digest, Event, ExecuteError, Inadmissible,
+    Key, Missing, Outcome, SigningKey, Snapshot, Versioned,
     role::Capacity,
     state::{
         Record,
         account::{Account, KeySet},
         key,
     },
+    try_action,
 };
 use medveil_protocol::{StateValue, status::Tip};
 
@@ -35,7 +35,6 @@ use crate::{
 pub(crate) struct Rehearsal {
     block: BlockContext,
     known: Known,
-    key: SigningKey,
 }
 
 /// The answer to an action.
@@ -69,9 +68,7 @@ impl Rehearsal {
         // The tip of a resting chain is older than the next block will be.
         let time_ms = time_ms.max(medveil_protocol::internal::now_ms());
         let block = BlockContext { chain, height: height + 1, epoch, time_ms, epoch_end: false };
-        // This key signs nothing outside of rehearsals, so everybody may know it.
-        let key = SigningKey::ed25519([7; 32]);
-        Ok(Self { block, known: Known(BTreeMap::new()), key })
+        Ok(Self { block, known: Known(BTreeMap::new()) })
     }
 
     /// The answer if an account did this now; `None` if the visitor may not read what it depends
@@ -82,23 +79,9 @@ impl Rehearsal {
         account: AccountId,
         action: impl Into<Action>,
     ) -> Result<Option<Said>, Fault> {
-        if !self.take_over(visit, account).await? {
-            return Ok(None);
-        }
-        let nonce_key = key::nonce(&account);
-        if !self.load(visit, vec![nonce_key]).await? {
-            return Ok(None);
-        }
-        let nonce = self.known.0[&nonce_key].as_deref().map(u64::decode);
-        let nonce = nonce.transpose().map_err(|_| unreadable(visit))?.unwrap_or(0);
-        let expires = self.block.height;
-        let (chain, signer) = (self.block.chain, self.key.public());
-        let body = Body { chain, account, signer, nonce, expires, action: action.into() };
-        let party = RelyingParty { id: String::new(), origins: Vec::new() };
-        let transaction = Verified::check(body.sign(&self.key), &party);
-        let transactions = [transaction.map_err(|_| unreadable(visit))?];
+        let action = action.into();
         loop {
-            match execute_block(&self.block, &transactions, &self.known) {
+            match try_action(&self.block, &self.known, account, action.clone()) {
                 Ok(outcome) => {
                     let receipt = outcome.receipts.into_iter().next();
                     let receipt = receipt.ok_or_else(|| unreadable(visit))?;
@@ -110,12 +93,10 @@ impl Rehearsal {
                         return Ok(None);
                     }
                 }
-                // The next block is the first one of an epoch.
-                Err(ExecuteError::Context { state_epoch, .. })
-                    if state_epoch != self.block.epoch =>
-                {
-                    self.block.epoch = state_epoch;
-                }
+                Err(ExecuteError::Inadmissible {
+                    fault: Inadmissible::UnknownAccount { .. },
+                    ..
+                }) => return Ok(None),
                 Err(_) => return Err(unreadable(visit)),
             }
         }
@@ -158,15 +139,11 @@ impl Rehearsal {
     /// An account of an organisation that nobody has.
     pub(crate) fn stranger(&mut self, of: medveil_ledger::OrganisationId) -> AccountId {
         let account = AccountId(Digest::of("medveil/rehearsal/1", &[of.as_str().as_bytes()]).0);
-        self.invent(&account, Account::new(of, Capacity::Staff, KeySet::of(self.key.public())));
+        // This key signs nothing, so everybody may know it.
+        let keys = KeySet::of(SigningKey::ed25519([7; 32]).public());
+        self.invent(&account, Account::new(of, Capacity::Staff, keys));
         self.known.0.insert(key::nonce(&account), None);
         account
-    }
-
-    /// Gives an account the key of the rehearsal, which then signs for it.
-    async fn take_over(&mut self, visit: &Visit, account: AccountId) -> Result<bool, Fault> {
-        let key: PublicKey = self.key.public();
-        self.amend(visit, &account, |account: &mut Account| account.keys = KeySet::of(key)).await
     }
 
     /// Reads these keys, unless they are known. Returns whether the visitor may.

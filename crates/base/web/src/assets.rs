@@ -50,6 +50,7 @@ assets! {
     "key_file.js" "text/javascript; charset=utf-8";
     "wallets.js" "text/javascript; charset=utf-8";
     "digest.js" "text/javascript; charset=utf-8";
+    "care.js" "text/javascript; charset=utf-8";
     "research.js" "text/javascript; charset=utf-8";
     "sign.js" "text/javascript; charset=utf-8";
     "dossier.js" "text/javascript; charset=utf-8";

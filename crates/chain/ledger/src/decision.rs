@@ -220,13 +220,9 @@ fn decide_by(
     )?;
     let contract = state.contract(&ask.contract)?;
     let now_ms = state.block().time_ms;
-    check_standing(ask, &contract.value, now_ms)?;
-    for object in
-        std::iter::once(contract_object).chain(ask.datasets.iter().copied().map(ObjectRef::dataset))
-    {
-        if let Some(since) = state.frozen_since(&object)? {
-            return Err(DecisionRefusal::Frozen { object, since }.into());
-        }
+    let asked = (ask.contract, ask.revision);
+    if let Some(obstacle) = obstacle(state, asked, &contract.value, ask.datasets.iter())? {
+        return Err(obstacle.into());
     }
     let terms = &contract.value.terms;
     check_scope(ask, by, terms)?;
@@ -267,24 +263,39 @@ fn decide_by(
     Ok(DecisionBasis { contract, datasets: found, obligations })
 }
 
-/// DEC-2: checks the state of the contract.
-fn check_standing(ask: &Ask, contract: &Contract, now_ms: u64) -> Result<(), DecisionRefusal> {
-    if contract.standing != Standing::Open {
-        let (contract_id, (_, since)) = (ask.contract, contract.set_by);
-        return Err(DecisionRefusal::Standing {
-            contract: contract_id,
-            standing: contract.standing,
-            since,
-        });
+/// DEC-2: why these datasets cannot be used under a revision of a contract, whoever asks.
+pub(crate) fn obstacle<'a>(
+    state: &State<'_>,
+    (id, revision): (ContractId, u64),
+    contract: &Contract,
+    datasets: impl IntoIterator<Item = &'a DatasetId>,
+) -> Result<Option<DecisionRefusal>, Missing> {
+    if let Err(obstacle) = check_standing((id, revision), contract, state.block().time_ms) {
+        return Ok(Some(obstacle));
     }
-    if contract.revision != ask.revision {
-        return Err(DecisionRefusal::Revision { asked: ask.revision, current: contract.revision });
+    let datasets = datasets.into_iter().copied().map(ObjectRef::dataset);
+    for object in std::iter::once(ObjectRef::contract(id)).chain(datasets) {
+        if let Some(since) = state.frozen_since(&object)? {
+            return Ok(Some(DecisionRefusal::Frozen { object, since }));
+        }
+    }
+    Ok(None)
+}
+
+fn check_standing(
+    (id, revision): (ContractId, u64),
+    contract: &Contract,
+    now_ms: u64,
+) -> Result<(), DecisionRefusal> {
+    if contract.standing != Standing::Open {
+        let (standing, (_, since)) = (contract.standing, contract.set_by);
+        return Err(DecisionRefusal::Standing { contract: id, standing, since });
+    }
+    if contract.revision != revision {
+        return Err(DecisionRefusal::Revision { asked: revision, current: contract.revision });
     }
     if let Some(organisation) = contract.awaiting.first() {
-        return Err(DecisionRefusal::Awaiting {
-            contract: ask.contract,
-            organisation: *organisation,
-        });
+        return Err(DecisionRefusal::Awaiting { contract: id, organisation: *organisation });
     }
     let term = contract.terms.term;
     if now_ms < term.from_ms {
@@ -508,13 +519,7 @@ pub fn preview(
     match decide(&state, ask, Requester { account, organisation, role }, Step::Request, None) {
         Ok(decided) => Ok(decided.obligations),
         Err(Halt::Refused(reason)) => Err(PreviewError::Refused(reason)),
-        Err(Halt::Missing(Missing(key))) => {
-            let mut keys = state.take_wanted();
-            keys.push(key);
-            keys.sort_unstable();
-            keys.dedup();
-            Err(PreviewError::Missing(keys))
-        }
+        Err(Halt::Missing(missing)) => Err(PreviewError::Missing(state.wanted_with(missing))),
     }
 }
 

@@ -117,6 +117,8 @@ kinds! {
     "project.ordered" "a delivery was ordered" "已申请下一次交付";
     "project.scheduled" "the schedule of a project was set or ended" "已设定或取消定期交付";
     "project.renewal-pending" "a renewal awaits the committee's approvals" "项目续期待委员会批准";
+    "project.renewal-opposed" "a committee member voted against a renewal" "委员会成员反对续期";
+    "project.renewal-refused" "the committee refused a renewal" "委员会已驳回续期";
     "project.renewed" "a project was renewed" "项目已续期";
     "delivery.described" "an owner said what a delivery has changed" "已登记交付的变更情况";
     "deletion.ordered" "a recipient must delete withdrawn patients" "接收方须删除撤回患者的数据";

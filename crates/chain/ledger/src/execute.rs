@@ -249,6 +249,47 @@ pub fn execute_block(
     execution.finish()
 }
 
+/// What a block would give if an account took this action now. Nothing is signed: the account's
+/// master key stands in as the signer, and the block's epoch is taken from the state.
+///
+/// # Errors
+/// [`ExecuteError::Missing`]: load the keys and call again. [`ExecuteError::Inadmissible`] if there
+/// is no such account, or the members have not adopted the action.
+pub fn try_action(
+    block: &BlockContext,
+    snapshot: &dyn Snapshot,
+    account: AccountId,
+    action: Action,
+) -> Result<BlockOutcome, ExecuteError> {
+    let state = State::new(*block, snapshot);
+    let read = || -> Result<_, Missing> {
+        let own = [Account::head_key(&account), key::nonce(&account)];
+        state.request_keys(block_reads().into_iter().chain(own))?;
+        let epoch = state.validators()?.value.epoch;
+        Ok((epoch, state.latest::<Account>(&account)?, state.nonce(&account)?))
+    };
+    let (epoch, record, nonce) =
+        read().map_err(|missing| ExecuteError::Missing(state.wanted_with(missing)))?;
+
+    let mut execution = Execution::begin(&BlockContext { epoch, ..*block }, snapshot)?;
+    let inadmissible = |fault| ExecuteError::Inadmissible { index: 0, fault };
+    let record = record.ok_or(inadmissible(Inadmissible::UnknownAccount { account }))?.value;
+    let (needed, rules) = (action.encoded_spec().edition(), execution.parameters.rules);
+    if needed > rules {
+        return Err(inadmissible(Inadmissible::LaterRules { needed, rules }));
+    }
+
+    let master = record.keys.iter().find(|(_, used)| *used == KeyUse::Master);
+    let signer = *master.expect("ACC-2: an account has a master key").0;
+    let body = Body { chain: block.chain, account, signer, nonce, expires: block.height, action };
+    execution.state.begin();
+    match execution.apply(&body, body.digest(), record, KeyUse::Master) {
+        Ok(receipt) => execution.receipts.push(receipt),
+        Err(missing) => return Err(ExecuteError::Missing(execution.state.wanted_with(missing))),
+    }
+    execution.finish()
+}
+
 /// Makes a block from candidates, in the given order. Leaves out inadmissible ones, and those for
 /// which the block has no room.
 ///
@@ -392,6 +433,17 @@ impl<'a> Execution<'a> {
     fn run(&mut self, transaction: &Verified) -> Result<Receipt, AdmissionError> {
         let (body, digest) = (transaction.body(), transaction.digest());
         let (account, used) = admit(&self.state, &self.parameters, transaction)?;
+        Ok(self.apply(body, digest, account, used)?)
+    }
+
+    /// Carries out the action of an admitted transaction, or records its refusal.
+    fn apply(
+        &mut self,
+        body: &Body,
+        digest: Digest,
+        account: Account,
+        used: KeyUse,
+    ) -> Result<Receipt, Missing> {
         self.state.write(key::nonce(&body.account), (body.nonce + 1).encode());
         // From here on, writes are rolled back if a rule refuses. The nonce stays used.
         let mark = self.state.mark();
@@ -403,7 +455,7 @@ impl<'a> Execution<'a> {
         self.state.roll_back(mark);
         self.events.truncate(first_event);
         match halt {
-            Halt::Missing(missing) => Err(missing.into()),
+            Halt::Missing(missing) => Err(missing),
             Halt::Refused(reason) => {
                 self.events.push(Event {
                     kind: Cow::Borrowed("transaction.refused"),

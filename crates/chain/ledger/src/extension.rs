@@ -119,6 +119,7 @@ extensions! {
     RunApprove;
     RunRelease;
     ContractExtend;
+    ProjectRefuseRenewal;
 }
 
 /// The registration of the action that an envelope names.

@@ -12,6 +12,13 @@ use crate::refusal::{Fact, FactValue, as_map};
 pub struct Facts(Vec<Fact>);
 
 impl Facts {
+    /// Whether a fact with this name is a moment. Others that end in `_ms` are durations.
+    pub fn is_moment(name: &str) -> bool {
+        const MOMENTS: [&str; 8] =
+            ["asked", "due", "from", "not_after", "not_before", "now", "ready", "until"];
+        name.strip_suffix("_ms").is_some_and(|stem| MOMENTS.contains(&stem))
+    }
+
     /// Returns the fact with this name.
     pub fn get(&self, name: &str) -> Option<&FactValue> {
         self.0.iter().find(|fact| fact.name == name).map(|fact| &fact.value)

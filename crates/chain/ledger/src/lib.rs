@@ -31,6 +31,7 @@
 //! | [`governance`] | counting votes |
 //! | [`vocabulary`], [`terms`], [`template`] | the words of consents, contracts and requests |
 //! | [`decision`], [`policy`] | whether a request is granted; the policies of its contract |
+//! | [`view`] | the stage of a contract, request or release, and what an account may do next |
 //! | `charge`, [`fen`] | what a use costs, and who gets it; amounts |
 //! | `withdrawal` | the consequences of a change of consents |
 //! | `border` | whether data may leave the country |
@@ -126,6 +127,7 @@ pub mod state;
 pub mod template;
 pub mod terms;
 pub mod transaction;
+pub mod view;
 pub mod vocabulary;
 mod withdrawal;
 pub mod x509;
@@ -135,7 +137,7 @@ pub use encoding::{Canonical, DecodeError};
 pub use event::Event;
 pub use execute::{
     AdmissionError, BlockContext, BlockOutcome, ExecuteError, Inadmissible, Outcome, Receipt,
-    admissible, block_reads, execute_block, propose_block, reads,
+    admissible, block_reads, execute_block, propose_block, reads, try_action,
 };
 pub use facts::Facts;
 pub use genesis::Genesis;

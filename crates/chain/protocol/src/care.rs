@@ -204,6 +204,12 @@ messages! {
         pub id: Digest,
     }
 
+    /// That a referral still holds.
+    pub struct CarePermission {
+        /// The classes of data that it does not cover now.
+        pub withheld: Vec<DataClass>,
+    }
+
     /// One patient's records at their source.
     pub struct CareView {
         pub referral: Referral,

@@ -82,9 +82,18 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
     consent(id): Own GET "/api/v1/consents/{id}" => by_id::<Consent>,
         "a consent" "单项同意", Op::record::<Consent>();
     contracts(): Public GET "/api/v1/contracts" => objects::contracts,
-        "contracts" "数据合同列表", Op::list::<Record<Contract>>(LIST);
+        "contracts" "数据合同列表", Op::list::<ListedContract>(LIST);
     contract(id): Public GET "/api/v1/contracts/{id}" => by_id::<Contract>,
         "a contract" "单个数据合同", Op::record::<Contract>();
+    contract_view(id): Public GET "/api/v1/contracts/{id}/view" => views::contract,
+        "a contract's stage, and what an account may do" "合同的当前状态及账户可执行的操作",
+        Op::json::<View>().with(VIEW);
+    request_view(id): Concerned GET "/api/v1/requests/{id}/view" => views::request,
+        "a request's stage, and what an account may do" "申请的当前状态及账户可执行的操作",
+        Op::json::<View>().with(VIEW);
+    release_view(id): Concerned GET "/api/v1/releases/{id}/view" => views::release,
+        "a release's stage, and what an account may do" "发布包的当前状态及账户可执行的操作",
+        Op::json::<View>().with(VIEW);
     contract_title(id): Public GET "/api/v1/contracts/{id}/title" => contracts::title,
         "a contract's title" "合同名称", Op::json::<ContractTitle>();
     contract_assumptions(id): Public GET "/api/v1/contracts/{id}/assumptions"
@@ -148,7 +157,7 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "a dry run of a data request" "预测账本对数据申请的裁决",
         Op::json::<Forecast>().takes::<ForecastRequest>();
     releases(): Concerned GET "/api/v1/releases" => objects::releases,
-        "releases" "数据发布列表", Op::list::<Record<Release>>(LIST);
+        "releases" "数据发布列表", Op::list::<ListedRelease>(LIST);
     release(id): Concerned GET "/api/v1/releases/{id}" => by_id::<Release>,
         "a release" "单次数据发布", Op::record::<Release>();
     jobs(): Member GET "/api/v1/jobs" => jobs::list,
@@ -243,6 +252,10 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "转诊患者的病案号，仅限本院管理员在通知患者后读取", Op::json::<String>();
     duties(): Member GET "/api/v1/duties" => duties::list,
         "your open duties, with a session" "本人的待办事项（须登录）", Op::list::<Duty>(&[]);
+    owed_deletions(): Member GET "/api/v1/duties/owed" => duties::owed,
+        "deletions and destructions that recipients owe your organisation, with a session"
+        "接收方应为本机构完成的删除和销毁（须登录）",
+        Op::list::<Duty>(&[]);
     backups(): Watch GET "/api/v1/backups" => backups::list,
         "recent backups, for the node's own member" "本节点的近期备份", Op::list::<Backup>(&[]);
     staff(): Member GET "/api/v1/staff" => staff::list_in_session,
@@ -352,6 +365,9 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "the current records of your referral; each call is recorded"
         "调阅转诊患者的最新病历，每次调阅均上链",
         Op::json::<care::CareView>().takes::<care::Referral>();
+    care_permissions(): Member POST "/api/v1/care/permissions" => care::permission,
+        "checks that your referral still holds, without opening it" "检查转诊授权是否仍然有效，但不调阅",
+        Op::json::<care::CarePermission>().takes::<care::Referral>();
     care_summaries(): Member POST "/api/v1/care/summaries" => care::import,
         "the records of a referral code as a FHIR document, if the contract allows it"
         "合同允许时，凭转诊码获取 FHIR 患者摘要",

@@ -88,6 +88,7 @@ mod study;
 pub mod surveillance;
 mod system;
 mod transaction;
+mod view;
 mod voting;
 
 pub use account_key::{AccountKey, TokenPlace};
@@ -142,6 +143,7 @@ pub use transaction::{
     ActionFields, BatchError, BatchResult, BatchResults, Included, Outcome, Refused, Submission,
     Transaction, TransactionState, Waiting,
 };
+pub use view::{ListedContract, ListedRelease, OfferedStep, RefusedStep, View, WithStage};
 pub use voting::{Voter, VoterState, Voting};
 
 /// Shared with the other crates of this workspace. Not a stable interface.

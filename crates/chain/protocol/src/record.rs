@@ -58,9 +58,11 @@ impl<R> Record<R> {
             extra: Empty {},
         }
     }
+}
 
-    /// Adds the members of an endpoint.
-    pub fn with<X>(self, extra: X) -> Record<R, X> {
+impl<R, X> Record<R, X> {
+    /// Sets the members of an endpoint.
+    pub fn with<Y>(self, extra: Y) -> Record<R, Y> {
         let Self { id, version, height, time_ms, value, versions, .. } = self;
         let Self { organisation, created, in_force, .. } = self;
         Record {
@@ -76,9 +78,7 @@ impl<R> Record<R> {
             extra,
         }
     }
-}
 
-impl<R, X> Record<R, X> {
     /// The organisation of a listed record.
     pub fn organisation(&self) -> Option<OrganisationId> {
         self.organisation.flatten()

@@ -1,6 +1,7 @@
 //! Data requests: dry runs, and the progress of their releases.
 
 use medveil_ledger::state::request::{Ask, Request};
+use medveil_ledger::view::Stage;
 use medveil_ledger::{AccountId, DatasetId};
 use serde::{Deserialize, Serialize};
 
@@ -18,8 +19,11 @@ impl RequestRecord {
 }
 
 messages! {
-    /// The extra member of a request.
+    /// The extra members of a request.
     pub struct WithDelivery {
+        /// As in its view. Absent from past versions.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub stage: Option<Stage>,
         /// Null for jobs and for requests that are not granted. Absent from past versions.
         #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
         pub delivery: Option<Option<Delivery>>,

@@ -28,7 +28,8 @@ pub(super) async fn may_ask(app: &App, session: &Session, uri: &Uri) -> Result<b
     if kind == "members" {
         return Ok(id.strip_suffix("/jobs") == Some(session.organisation.as_str()));
     }
-    let id = id.strip_suffix("/summary").or(id.strip_suffix("/hosting")).unwrap_or(id);
+    let open_parts = ["/summary", "/hosting", "/view"];
+    let id = open_parts.iter().find_map(|part| id.strip_suffix(part)).unwrap_or(id);
     let Ok(Digest(id)) = id.parse() else { return Ok(false) };
     if matches!(kind, "requests" | "jobs") {
         return concerns(app, session, RequestId(id)).await;

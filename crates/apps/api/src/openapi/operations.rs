@@ -34,6 +34,8 @@ const LIST: Query = &["organisation", "from", "to", "limit", "cursor"];
 const PLACES: Query = &["organisation", "from", "to", "limit", "cursor-place"];
 const REQUESTS: Query = &["request-status", "organisation", "from", "to", "limit", "cursor"];
 
+const VIEW: Query = &["acting-account", "duties"];
+
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 const BATCH: &str = "For each transaction its length in 4 bytes, little-endian, then its bytes";
 const SEALED: &str = "A message that is encrypted to its recipient";

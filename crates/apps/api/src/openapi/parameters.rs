@@ -155,6 +155,14 @@ fn all() -> Vec<Parameter> {
             "The report's language",
             "报告语言",
         ),
+        parameter(
+            "acting-account",
+            "account",
+            digest(),
+            "The account that would act",
+            "拟操作的账户",
+        ),
+        parameter("duties", "duties", flag.clone(), "1: with who must act", "1：附带待办事项"),
         parameter("content", "content", flag.clone(), "1: without tag and salt", "1：仅返回内容"),
         parameter("proof", "proof", flag, "1: include evidence in the response", "1：回答附带证据"),
         parameter(

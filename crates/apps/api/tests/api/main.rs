@@ -39,6 +39,7 @@ mod rebuild;
 mod refusals;
 mod site;
 mod trouble;
+mod views;
 mod walk;
 mod years;
 

@@ -66,12 +66,13 @@ pub(super) const TEXTS: &[Texts] = &[
     (
         "project renew",
         &[
-            ("about", "在到期前申请续期，或代表委员会批准续期"),
+            ("about", "在到期前申请续期，或代表委员会审批续期"),
             (
                 "after",
                 "示例：\n  medveil project renew hospital-1/research --account researcher.key",
             ),
             ("approve", "以合同审批委员会成员的身份批准待批的续期"),
+            ("refuse", "以合同审批委员会成员的身份驳回待批的续期"),
             PROJECT,
             GENESIS,
         ],

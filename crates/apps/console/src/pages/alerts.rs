@@ -8,7 +8,7 @@ use axum::{
 };
 use maud::{Html, html};
 use medveil_alerts::Period;
-use medveil_ledger::{Measure, ObjectRef, measure::Cause};
+use medveil_ledger::{Measure, ObjectKind, ObjectRef, measure::Cause};
 use medveil_protocol::{Alert, AlertDetail, Dismissal, List};
 use medveil_words::Text;
 use serde::de::IgnoredAny;
@@ -128,7 +128,7 @@ async fn alerts(visit: Visit) -> Result<Response, Fault> {
 }
 
 async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get::<AlertDetail>(format!("alerts/{}", part(&id))).await?;
+    let mut found = visit.get::<AlertDetail>(format!("alerts/{}", part(&id))).await?;
     let look = &*visit;
     let name = title(look, &found.alert);
     let place = format!("/alerts/{}", part(&id));
@@ -136,10 +136,20 @@ async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
     let proposed = if is_open { proposed_freezes(&visit).await? } else { Vec::new() };
     let mut events = found.events.to_vec();
     events.reverse();
+    let concerned = super::concerned::objects(&visit, &events).await?;
+    let mut facts = facts(look, &found.alert);
+    if !concerned.is_empty() {
+        let label = look.say("Contracts and applications", "相关合同与申请");
+        facts.push((label.to_owned(), super::concerned::links(&concerned)));
+    }
+    // A contract can be frozen from here, with the alert as the grounds.
+    let contracts = concerned.into_iter().filter(|object| object.kind == ObjectKind::Contract);
+    let further = Vec::from_iter(contracts.filter(|contract| !found.actors.contains(contract)));
+    found.actors.extend(further);
     Ok(visit.page(name.clone()).body(html! {
         h1 { (name) }
         p { (status(look, &found.alert.status)) }
-        (parts::facts(facts(look, &found.alert)))
+        (parts::facts(facts))
         @if is_open {
             (decisions(look, &found, &place, &proposed))
         }

@@ -1,21 +1,24 @@
 //! Everything that awaits an organisation's decision.
 
-use std::collections::{BTreeMap, btree_map::Entry};
-
 use axum::{Router, response::Response, routing::get};
 use maud::html;
-use medveil_ledger::state::{
-    contract::{Contract, Standing},
-    request::Request,
+use medveil_ledger::{
+    ObjectRef,
+    state::{
+        contract::{Contract, Standing},
+        request::Request,
+    },
+    view::Step,
 };
-use medveil_protocol::Record;
+use medveil_protocol::{DutyKind, Record};
 
-use super::{ballot, dossier, requests::purposes, reviews};
+use super::{dossier, duties, requests::purposes, reviews, views};
 use crate::{
     Console,
     actor::{self, Actor},
     names::Names,
     parts::{self, Tone},
+    signing::unreadable,
     todo::{self, Todo},
     visit::{Fault, Visit},
 };
@@ -24,10 +27,11 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/requests/waiting", get(page))
 }
 
-async fn waiting(visit: &Visit, actor: Option<&Actor>) -> Result<[Vec<Todo>; 3], Fault> {
+async fn waiting(visit: &Visit, actor: Option<&Actor>) -> Result<[Vec<Todo>; 4], Fault> {
     let Some(actor) = actor else { return Ok(Default::default()) };
     futures::try_join!(
         applications(visit, actor),
+        renewals(visit, actor),
         contracts(visit, actor),
         reviews::todos(visit, actor)
     )
@@ -41,6 +45,7 @@ async fn page(visit: Visit) -> Result<Response, Fault> {
     let small = reviews::small_selections(&visit).await?;
     let headings = [
         look.say("Applications", "数据申请"),
+        look.say("Renewals", "项目续期"),
         look.say("Contracts to countersign", "待会签的合同"),
         look.say("Query results to review", "待审核的查询结果"),
     ];
@@ -60,15 +65,11 @@ async fn page(visit: Visit) -> Result<Response, Fault> {
 
 async fn applications(visit: &Visit, actor: &Actor) -> Result<Vec<Todo>, Fault> {
     let pending = visit.all::<Record<Request>>("requests?status=pending", |_| true).await?;
-    let (mut todos, mut contracts) = (Vec::new(), BTreeMap::new());
+    let mut todos = Vec::new();
     for Record { id, value, created, .. } in pending {
-        let contract = value.ask.contract;
-        if let Entry::Vacant(entry) = contracts.entry(contract) {
-            entry.insert(visit.get::<Record<Contract>>(format!("contracts/{contract}")).await?);
-        }
-        if ballot::is_awaited(&value, &contracts[&contract].value.terms, actor)
-            && !dossier::is_count(visit, &id, &value).await
-        {
+        let object = ObjectRef::request(id.parse().map_err(|_| unreadable(visit))?);
+        let view = views::find(visit, object, views::account(Some(actor))).await?;
+        if view.offer(Step::Approve).is_some() && !dossier::is_count(visit, &id, &value).await {
             todos.push(Todo {
                 title: parts::name("request", &id),
                 detail: html! {
@@ -82,6 +83,13 @@ async fn applications(visit: &Visit, actor: &Actor) -> Result<Vec<Todo>, Fault> 
         }
     }
     Ok(todos)
+}
+
+async fn renewals(visit: &Visit, actor: &Actor) -> Result<Vec<Todo>, Fault> {
+    if !actor.is_signed_in {
+        return Ok(Vec::new());
+    }
+    duties::todos_of(visit, |kind| kind == DutyKind::Renewal).await
 }
 
 async fn contracts(visit: &Visit, actor: &Actor) -> Result<Vec<Todo>, Fault> {

@@ -11,8 +11,9 @@ use medveil_ledger::{
         request::{Request, RequestStatus},
     },
     terms::Terms,
+    view::Step,
 };
-use medveil_protocol::{Record, VoteReason, build, document::Content as _};
+use medveil_protocol::{Record, View, VoteReason, build, document::Content as _};
 
 use super::requests::purposes;
 use crate::{
@@ -35,21 +36,14 @@ pub(super) fn routes() -> Router<Console> {
         .route("/requests/{id}/refuse", get(refuse).post(refuse))
 }
 
-/// Whether a committee still waits for the vote of an organisation.
-pub(super) fn is_awaited(request: &Request, terms: &Terms, actor: &Actor) -> bool {
-    request.status == RequestStatus::Pending
-        && actor.is_among(&terms.approvals.committee)
-        && !request.votes.contains_key(&actor.organisation)
-}
-
 /// The committee's progress, and the visitor's decision.
 pub(super) fn section(
     look: &Look,
     names: &Names,
-    id: &str,
-    request: &Request,
+    (id, request): (&str, &Request),
     terms: &Terms,
     actor: Option<&Actor>,
+    view: &View,
 ) -> Html {
     let missing =
         terms.approvals.committee.iter().filter(|member| !request.votes.contains_key(member));
@@ -63,7 +57,7 @@ pub(super) fn section(
                     (look.say(".", "。"))
                 }
                 @match actor {
-                    Some(actor) if is_awaited(request, terms, actor) => {
+                    Some(actor) if view.offer(Step::Approve).is_some() => {
                         (form(look, id, actor, &Checked::new(&Form::read("")), None))
                     }
                     Some(_) => {},

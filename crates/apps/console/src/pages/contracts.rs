@@ -9,18 +9,18 @@ use medveil_ledger::{
     ContractId, Digest, ObjectRef,
     answer_rules::{AnswerPlan, Preset},
     state::assumptions::{Assumptions, Knowledge},
-    state::contract::{Contract, Standing},
+    state::contract::Contract,
     terms::{ConsentMode, ExportRule, OnWithdrawal, ReleaseModel, Terms},
 };
-use medveil_protocol::{Event, List, Record};
+use medveil_protocol::{Event, List, ListedContract, Record};
 
-use super::{ledger::evidence, standing};
+use super::{ledger::evidence, standing, views};
 use crate::{
     Console,
     actor::{self, Actor},
     fields::decimal,
     names::Names,
-    parts::{self, Tone},
+    parts,
     signing::unreadable,
     titles,
     visit::{Fault, Look, Visit, part},
@@ -29,19 +29,6 @@ use crate::{
 
 pub(super) fn routes() -> Router<Console> {
     Router::new().route("/contracts", get(contracts)).route("/contracts/{id}", get(contract))
-}
-
-/// Whether a contract is open.
-pub(super) fn state(look: &Look, value: &Contract) -> Html {
-    let waits = !value.awaiting.is_empty();
-    match value.standing {
-        Standing::Open if waits => {
-            parts::mark(Tone::Waiting, look.say("awaiting countersignature", "待会签"))
-        }
-        Standing::Open => parts::mark(Tone::Good, look.say("active", "生效中")),
-        Standing::Frozen => parts::mark(Tone::Waiting, look.say("frozen", "已冻结")),
-        Standing::Closed => parts::mark(Tone::Bad, look.say("closed", "已终止")),
-    }
 }
 
 /// Words of a vocabulary, with commas.
@@ -77,7 +64,7 @@ pub(super) fn purpose_and_recipients(look: &Look, names: &Names, terms: &Terms) 
 async fn contracts(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
     let list = visit
-        .get::<List<Record<Contract>>>(format!("contracts?limit=50{}", cursor.unwrap_or_default()))
+        .get::<List<ListedContract>>(format!("contracts?limit=50{}", cursor.unwrap_or_default()))
         .await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
@@ -95,7 +82,7 @@ async fn contracts(visit: Visit) -> Result<Response, Fault> {
             parts::link("contract", &item.id),
             names.link(item.organisation()),
             html! { (self::list(look, &terms.purposes, words::purpose)) },
-            state(look, value),
+            views::mark(look, item.extra.stage),
             parts::day(terms.term.until_ms),
         ]
     });
@@ -126,7 +113,9 @@ async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     let path = format!("events?limit=100&kind=request.submitted&about=contract/{id}");
     let requests = visit.allowed::<List<Event>>(path).await?.unwrap_or_default();
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
-    let steps = standing::section(&visit, id, value, actor.as_ref()).await?;
+    let account = views::account(actor.as_ref());
+    let view = views::with_duties(&visit, ObjectRef::contract(id), account).await?;
+    let steps = standing::section(look, (id, value), &view, actor.as_ref());
     let extension = super::extensions::section(&visit, &names, (id, value), actor.as_ref()).await?;
     let oversight = super::freezes::actions(&visit, ObjectRef::contract(id)).await?;
     let tariff = super::settlements::of_contract(&visit, &found.id).await?;
@@ -136,7 +125,8 @@ async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     Ok(visit.page(title.clone()).body(html! {
         p .kicker { (names.link(value.organisation)) }
         h1 { bdi { (title) } }
-        p { (state(look, value)) " " (names.links(&value.awaiting)) }
+        p { (views::mark(look, view.stage)) " " (names.links(&value.awaiting)) }
+        (views::duties(look, &view.duties))
         (terms(look, &names, &value.terms, is_hosted))
         (assumptions)
         (policy(look, value.policy.as_deref().unwrap_or_default()))

@@ -7,12 +7,12 @@ use maud::{Html, html};
 use medveil_ledger::{
     DatasetId, ObjectRef,
     answer_rules::AnswerPlan,
-    state::{
-        contract::{Contract, Standing},
-        dataset::Dataset,
-    },
+    state::{contract::Contract, dataset::Dataset},
+    view::Stage,
 };
-use medveil_protocol::{CatalogueEntry, Description, List, Record, UnmappedShare, build};
+use medveil_protocol::{
+    CatalogueEntry, Description, Empty, List, ListedContract, Record, UnmappedShare, build,
+};
 
 use super::{catalogue, citation::Citation, freezes, ledger::evidence, provenance, variables};
 use crate::{
@@ -55,9 +55,9 @@ pub(super) async fn links(
 }
 
 pub(super) async fn open_contracts(visit: &Visit) -> Result<Vec<Record<Contract>>, Fault> {
-    visit
-        .all::<Record<Contract>>("contracts", |contract| contract.value.standing == Standing::Open)
-        .await
+    let is_active = |contract: &ListedContract| contract.extra.stage == Some(Stage::Active);
+    let active = visit.all("contracts", is_active).await?.into_iter();
+    Ok(active.map(|contract| contract.with(Empty::default())).collect())
 }
 
 async fn datasets(visit: Visit) -> Result<Response, Fault> {

@@ -4,20 +4,24 @@
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Html, html};
 use medveil_ledger::{
-    ReleaseId,
+    ObjectRef, ReleaseId,
     action::AccessRequest,
     state::{
         access::Access,
         release::Release,
         request::{Request, Subject},
     },
+    view::{Stage, Step},
 };
-use medveil_protocol::{DownloadKeys, Empty, Record, care::ViewedRelease};
+use medveil_protocol::{DownloadKeys, Empty, Record, View, care::ViewedRelease};
 
+use super::views;
 use crate::{
     Console,
     actor::Actor,
+    names::Names,
     parts,
+    reasons::explain,
     signing::{self, Asked, unreadable},
     visit::{Fault, Look, Visit, part},
 };
@@ -33,10 +37,28 @@ fn label(look: &Look, is_view_only: bool) -> &'static str {
     }
 }
 
-pub(super) fn button(look: &Look, release: &str, request: Option<&Request>) -> Html {
+/// The button if the ledger would grant an access. A recipient learns why a usable release waits.
+pub(super) fn offer(
+    look: &Look,
+    names: &Names,
+    (release, view): (ReleaseId, &View),
+    request: &Request,
+) -> Html {
+    let is_usable = matches!(view.stage, Stage::Delivered | Stage::DeletionDue);
+    let is_for_others = |name: &str| {
+        ["access.not_yours", "authority.", "hosting."].iter().any(|it| name.starts_with(it))
+    };
     html! {
-        a .button href={ "/releases/" (part(release)) "/download" } {
-            (label(look, request.is_some_and(|request| request.ask.subject != Subject::Cohort)))
+        @match view.refusal(Step::Fetch) {
+            None if view.offer(Step::Fetch).is_some() => {
+                a .button href={ "/releases/" (release) "/download" } {
+                    (label(look, request.ask.subject != Subject::Cohort))
+                }
+            }
+            Some(reason) if is_usable && !is_for_others(&reason.name) => {
+                span .reason { (explain(look, names, reason)) }
+            }
+            _ => {}
         }
     }
 }
@@ -48,6 +70,12 @@ async fn download(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     let actor = Actor::for_action(&visit, "access.request").await?;
     let owner = visit.get::<Record<Release>>(format!("releases/{}", part(&id))).await?;
     let release: ReleaseId = id.parse().map_err(|_| unreadable(&visit))?;
+    let back = format!("/releases/{release}");
+    let view = views::find(&visit, ObjectRef::release(release), views::account(Some(&actor)));
+    let view = view.await?;
+    if view.offer(Step::Fetch).is_none() {
+        return views::refusal(&visit, &view, Step::Fetch, &back).await;
+    }
     let is_view_only = is_view_only(&visit, &owner.value).await?;
     let (look, owner) = (&*visit, owner.value.organisation);
     let title = label(look, is_view_only);
@@ -72,7 +100,6 @@ async fn download(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
         }
         keys => keys?,
     };
-    let back = format!("/releases/{release}");
     let words = html! {
         p .sentence { (parts::name("release", &release)) }
         p { (look.say(

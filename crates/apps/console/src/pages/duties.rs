@@ -13,8 +13,15 @@ use crate::{
 };
 
 pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
-    let mut todos = Vec::new();
-    for duty in visit.get::<List<Duty>>("duties").await?.items {
+    todos_of(visit, |_| true).await
+}
+
+pub(super) async fn todos_of(
+    visit: &Visit,
+    is_wanted: fn(DutyKind) -> bool,
+) -> Result<Vec<Todo>, Fault> {
+    let (duties, mut todos) = (visit.get::<List<Duty>>("duties").await?.items, Vec::new());
+    for duty in duties.into_iter().filter(|duty| is_wanted(duty.kind)) {
         todos.push(Todo {
             title: title(visit, &duty).await?,
             detail: detail(visit, &duty),

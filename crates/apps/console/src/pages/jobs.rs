@@ -17,11 +17,12 @@ use medveil_ledger::{
         job::{Job, JobEnd, JobQuestion},
         request::{Request, RequestStatus},
     },
+    view::Stage,
 };
-use medveil_protocol::{List, Record};
+use medveil_protocol::{List, Record, RequestRecord};
 use serde::{Deserialize, de::IgnoredAny};
 
-use super::{citation::Citation, datasets, ledger::evidence, progress};
+use super::{citation::Citation, datasets, ledger::evidence, progress, views};
 use crate::{
     Console,
     names::Names,
@@ -52,13 +53,11 @@ pub(crate) fn in_words(look: &Look, question: &str) -> Html {
     }
 }
 
-pub(super) fn state(look: &Look, job: &Job, request: &RequestStatus) -> Html {
+pub(super) fn state(look: &Look, job: &Job, request: Option<Stage>) -> Html {
     let (tone, text) = match (&job.end, request) {
         (Some(JobEnd::Answered(_)), _) => (Tone::Good, look.say("answered", "已出结果")),
-        (_, RequestStatus::Refused { .. } | RequestStatus::Cancelled { .. })
-        | (None, RequestStatus::Pending | RequestStatus::Ended { .. }) => {
-            return progress::decision(look, request);
-        }
+        (_, Some(Stage::Refused | Stage::Withdrawn)) => return views::mark(look, request),
+        (None, _) if request != Some(Stage::Approved) => return views::mark(look, request),
         (Some(JobEnd::Failed(_)), _) => (Tone::Bad, look.say("no answer", "无结果")),
         _ if job.is_held() => (Tone::Waiting, look.say("under review", "待医院审核")),
         _ => (Tone::Waiting, look.say("running", "计算中")),
@@ -77,18 +76,19 @@ pub(crate) fn title(question: &str) -> Option<String> {
 /// A job's request and question.
 struct Submission {
     request: Request,
+    stage: Option<Stage>,
     question: Option<String>,
     title: String,
 }
 
 impl Submission {
     async fn find(visit: &Visit, id: &str) -> Result<Self, Fault> {
-        let request = visit.get::<Record<Request>>(format!("requests/{id}")).await?.value;
+        let found = visit.get::<RequestRecord>(format!("requests/{id}")).await?;
         let question = visit.allowed::<Record<JobQuestion>>(format!("jobs/{id}/question")).await?;
         let question = question.map(|question| question.value.text);
         let title = question.as_deref().and_then(title);
         let title = title.unwrap_or_else(|| visit.say("Query", "统计查询").to_owned());
-        Ok(Self { request, question, title })
+        Ok(Self { request: found.value, stage: found.extra.stage, question, title })
     }
 }
 
@@ -107,12 +107,12 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     ];
     let mut rows = Vec::new();
     for item in &list.items {
-        let Submission { request, title, .. } = Submission::find(&visit, &item.id).await?;
+        let Submission { request, stage, title, .. } = Submission::find(&visit, &item.id).await?;
         rows.push(vec![
             html! { a href={ "/jobs/" (item.id) } { bdi .name { (title) } } },
             names.link(request.organisation),
             parts::created(item),
-            state(look, &item.value, &request.status),
+            state(look, &item.value, stage),
         ]);
     }
     let (title, recent) = (look.say("Queries", "统计查询"), look.say("Recent queries", "查询记录"));
@@ -133,7 +133,7 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
 async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let found = visit.get::<Record<Job>>(format!("jobs/{}", part(&id))).await?;
     let (look, job, id) = (&*visit, &found.value, &found.id);
-    let Submission { request, question, title } = Submission::find(&visit, id).await?;
+    let Submission { request, stage, question, title } = Submission::find(&visit, id).await?;
     let (names, rules) = (Names::ask(&visit).await?, rules(&visit, &found, &request).await?);
     let outcome = match &job.end {
         Some(JobEnd::Answered(_)) => {
@@ -150,15 +150,15 @@ async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
         Some(JobEnd::Failed(fault)) => {
             html! { p .notice { (words::job_fault(look, fault.name())) } }
         }
-        None if request.status == RequestStatus::Pending => progress::stages(look, 1),
-        None if matches!(request.status, RequestStatus::Granted(_)) => progress::stages(look, 2),
+        None if stage == Some(Stage::AwaitingApproval) => progress::stages(look, 1),
+        None if stage == Some(Stage::Approved) => progress::stages(look, 2),
         None => html! {},
     };
     let is_open = matches!(request.status, RequestStatus::Pending | RequestStatus::Granted(_));
     let mut page = visit.page(&title).script("research.js").body(html! {
         p .kicker { (look.say("Query", "统计查询")) " · " (names.link(request.organisation)) }
         h1 { bdi { (title) } }
-        p #progress data-poll=[is_open.then_some("reload")] { (state(look, job, &request.status)) }
+        p #progress data-poll=[is_open.then_some("reload")] { (state(look, job, stage)) }
         @if let Some(question) = question { (in_words(look, &question)) }
         (outcome)
         @for advice in job.advice() { p { (look.text(&advice)) } }

@@ -223,7 +223,7 @@ async fn transaction(visit: Visit, Path(id): Path<String>) -> Result<Response, F
         ]))
         @if let Some(facts) = facts.filter(|facts| facts.iter().next().is_some()) {
             h2 { (look.say("Grounds for refusal", "拒绝依据")) }
-            (parts::recorded(facts))
+            (parts::recorded(look, facts))
         }
         h2 { (look.say("Parameters", "交易参数")) }
         (parts::facts(

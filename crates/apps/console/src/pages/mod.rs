@@ -12,9 +12,11 @@ mod catalogue;
 mod challenges;
 mod changes;
 mod citation;
+mod concerned;
 mod contracts;
 mod custody;
 mod datasets;
+mod deletions;
 mod deliveries;
 mod design;
 mod destructions;
@@ -60,6 +62,7 @@ mod status;
 mod surveillance;
 mod trail;
 mod variables;
+mod views;
 pub(crate) mod wallet;
 
 use axum::{Router, response::Response};
@@ -80,6 +83,7 @@ pub(crate) fn routes() -> Router<Console> {
         contracts::routes(),
         custody::routes(),
         datasets::routes(),
+        deletions::routes(),
         deliveries::routes(),
         design::routes(),
         downloads::routes(),

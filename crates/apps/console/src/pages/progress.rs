@@ -2,19 +2,22 @@
 
 use maud::{Html, html};
 use medveil_ledger::{
-    ReleaseId,
-    state::{
-        job::Job,
-        request::{Request, RequestStatus},
-    },
+    AccountId, ObjectRef, ReleaseId,
+    state::{job::Job, request::RequestStatus},
+    view::{Stage, Step},
 };
-use medveil_protocol::{DeliveryStatus, Event, List, Record, RequestRecord};
+use medveil_protocol::{DeliveryStatus, Event, List, Record, RequestRecord, View};
 
-use super::{application, deliveries, downloads, jobs, requests::purposes};
+use super::{
+    application, deliveries, downloads, jobs,
+    requests::{self, purposes},
+    views,
+};
 use crate::{
     names::Names,
     parts::{self, Tone},
     reasons::{Reason, explain},
+    signing::unreadable,
     todo::Todo,
     visit::{Fault, Look, Visit},
 };
@@ -37,7 +40,7 @@ pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
             detail: html! { (purposes(visit, &request.value)) },
             href: format!("/{}/{}", if job.is_some() { "jobs" } else { "requests" }, request.id),
             state: match job {
-                Some(job) => jobs::state(visit, &job.value, &request.value.status),
+                Some(job) => jobs::state(visit, &job.value, request.extra.stage),
                 None => state(visit, &request),
             },
             time_ms: request.time_ms,
@@ -48,23 +51,14 @@ pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
 
 fn state(look: &Look, request: &RequestRecord) -> Html {
     let delivery = request.delivery().map(|delivery| delivery.status);
-    let (tone, text) = match (&request.value.status, delivery) {
-        (_, Some(DeliveryStatus::Failed)) => (Tone::Bad, look.say("release failed", "交付失败")),
-        (RequestStatus::Granted(_), Some(DeliveryStatus::Released)) => {
+    let (tone, text) = match (request.extra.stage, delivery) {
+        (Some(Stage::Approved), Some(DeliveryStatus::Released)) => {
             (Tone::Good, look.say("ready to download", "可下载"))
         }
-        (status, _) => return decision(look, status),
-    };
-    parts::mark(tone, text)
-}
-
-pub(super) fn decision(look: &Look, status: &RequestStatus) -> Html {
-    let (tone, text) = match status {
-        RequestStatus::Pending => (Tone::Waiting, look.say("awaiting approval", "待审批")),
-        RequestStatus::Granted(_) => (Tone::Waiting, look.say("in preparation", "准备中")),
-        RequestStatus::Refused { .. } => (Tone::Bad, look.say("refused", "未获批准")),
-        RequestStatus::Ended { .. } => (Tone::Plain, look.say("ended", "已终止")),
-        RequestStatus::Cancelled { .. } => (Tone::Plain, look.say("withdrawn", "已撤回")),
+        (Some(Stage::Approved), Some(DeliveryStatus::Preparing) | None) => {
+            (Tone::Waiting, look.say("in preparation", "准备中"))
+        }
+        _ => return requests::mark(look, request),
     };
     parts::mark(tone, text)
 }
@@ -75,6 +69,7 @@ pub(super) async fn panel(
     names: &Names,
     request: &RequestRecord,
     events: &[Event],
+    (view, account): (&View, Option<AccountId>),
 ) -> Result<Html, Fault> {
     let (look, id, value) = (&**visit, &request.id, &request.value);
     let counts = application::counts(visit, id).await?;
@@ -95,8 +90,21 @@ pub(super) async fn panel(
             (apply_again(look, request))
         } });
     }
-    let is_applicant = super::projects::may_use(visit, id, value).await?;
-    let is_hosted = super::hosting::find(visit, value.ask.contract).await?.is_some();
+    let withdrawal = html! {
+        @if view.offer(Step::Withdraw).is_some() {
+            p { a href={ "/requests/" (id) "/cancel" } {
+                (look.say("Withdraw application", "撤回申请"))
+            } }
+        }
+    };
+    let releases = releases(visit, names, request, account).await?;
+    if !matches!(view.stage, Stage::AwaitingApproval | Stage::Approved) {
+        return Ok(html! { section .panel {
+            @if !value.released.is_empty() { (releases) }
+            @if view.stage == Stage::ContractAmended { (apply_again(look, request)) }
+            (withdrawal)
+        } });
+    }
     let is_waiting = value.released.len() < value.ask.datasets.len();
     let remedies = remedies(look, request);
     let stage =
@@ -104,7 +112,7 @@ pub(super) async fn panel(
     Ok(html! {
         section .panel #progress data-poll=[is_waiting.then_some("reload")] {
             (stages(look, stage))
-            @if stage > 1 { (releases(look, id, value, is_applicant && !is_hosted)) }
+            @if stage > 1 { (releases) }
             (remedies)
             @if !parts::is_empty(&remedies) { (apply_again(look, request)) }
             @if is_waiting && parts::is_empty(&remedies) {
@@ -113,11 +121,7 @@ pub(super) async fn panel(
                     "您暂时无需操作，本页会自动更新进度。"
                 )) }
             }
-            @if is_applicant {
-                p { a href={ "/requests/" (id) "/cancel" } {
-                    (look.say("Withdraw application", "撤回申请"))
-                } }
-            }
+            (withdrawal)
         }
     })
 }
@@ -165,19 +169,29 @@ pub(super) fn stages(look: &Look, current: usize) -> Html {
     }
 }
 
-fn releases(look: &Look, id: &str, request: &Request, is_applicant: bool) -> Html {
-    html! {
-        @for dataset in request.ask.datasets.iter() {
-            p .delivery {
-                @if let (Ok(id), true) = (id.parse(), request.released.contains(dataset)) {
-                    @let release = ReleaseId::derive(id, *dataset).to_string();
-                    span { (look.say("Release: ", "发布包：")) (parts::link("release", &release)) }
-                    @if is_applicant { (downloads::button(look, &release, Some(request))) }
-                } @else {
-                    (parts::name("dataset", dataset))
-                    (parts::mark(Tone::Waiting, look.say("not delivered yet", "尚未交付")))
-                }
+async fn releases(
+    visit: &Visit,
+    names: &Names,
+    request: &RequestRecord,
+    account: Option<AccountId>,
+) -> Result<Html, Fault> {
+    let (look, value) = (&**visit, &request.value);
+    let id = request.id.parse().map_err(|_| unreadable(visit))?;
+    let mut lines = Vec::new();
+    for dataset in value.ask.datasets.iter() {
+        let release = ReleaseId::derive(id, *dataset);
+        lines.push(if value.released.contains(dataset) {
+            let view = views::find(visit, ObjectRef::release(release), account).await?;
+            html! {
+                span { (look.say("Release: ", "发布包：")) (parts::link("release", &release)) }
+                (downloads::offer(look, names, (release, &view), value))
             }
-        }
+        } else {
+            html! {
+                (parts::name("dataset", dataset))
+                (parts::mark(Tone::Waiting, look.say("not delivered yet", "尚未交付")))
+            }
+        });
     }
+    Ok(html! { @for line in lines { p .delivery { (line) } } })
 }

@@ -9,22 +9,22 @@ use maud::{Html, html};
 use medveil_deid_core::plan::Knowledge;
 use medveil_ledger::ObjectRef;
 use medveil_ledger::state::access::Access;
-use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Request;
-use medveil_protocol::{Event, List, Record};
+use medveil_protocol::{Event, List, ListedRelease, Record};
 use medveil_report::knowledge;
 use medveil_words::{Text, words};
 use tokio::time::Instant;
 
 use super::citation::Citation;
 use super::ledger::evidence;
-use super::requests::purposes;
+use super::requests::{acting_account, purposes};
 use super::statement::{self, Handover};
 use super::trail::entries;
-use super::{catalogue, downloads, freezes, projects};
+use super::{catalogue, deletions, downloads, freezes, projects, views};
+use crate::actor::Actor;
 use crate::names::Names;
-use crate::parts::{self, Tone};
+use crate::parts;
 use crate::signing::unreadable;
 use crate::visit::{Fault, Look, Visit, part};
 use crate::{Console, titles};
@@ -36,47 +36,22 @@ pub(super) fn routes() -> Router<Console> {
         .route("/accesses/{id}", get(access))
 }
 
-/// The records that decide whether a release can be used, as far as the visitor may read them.
+/// For whom a release was made, as far as the visitor may read it.
 struct Context {
     request: Option<Request>,
     /// The member that gets the release in place of its applicant.
     host: Option<medveil_ledger::OrganisationId>,
-    destruction: Option<Destruction>,
-    has_failed: bool,
-    has_ended: bool,
 }
 
 impl Context {
-    async fn of(visit: &Visit, release: &Record<Release>, now_ms: u64) -> Result<Self, Fault> {
-        let (request, destruction) = futures::try_join!(
-            visit.allowed::<Record<Request>>(format!("requests/{}", release.value.request)),
-            visit.allowed::<Record<Destruction>>(format!("destructions/release/{}", release.id)),
-        )?;
+    async fn of(visit: &Visit, release: &Release) -> Result<Self, Fault> {
+        let path = format!("requests/{}", release.request);
+        let request = visit.allowed::<Record<Request>>(path).await?.map(|found| found.value);
         let hosting = match &request {
-            Some(request) => super::hosting::find(visit, request.value.ask.contract).await?,
+            Some(request) => super::hosting::find(visit, request.ask.contract).await?,
             None => None,
         };
-        Ok(Self {
-            host: hosting.map(|hosting| hosting.host),
-            has_failed: release.value.failed.is_some(),
-            has_ended: request.as_ref().is_some_and(|request| !request.value.is_open(now_ms)),
-            request: request.map(|found| found.value),
-            destruction: destruction.map(|found| found.value),
-        })
-    }
-
-    fn is_usable(&self) -> bool {
-        !self.has_failed && !self.has_ended && self.destruction.is_none()
-    }
-
-    fn state(&self, look: &Look) -> Html {
-        let (tone, text) = match self.destruction {
-            _ if self.has_failed => (Tone::Bad, look.say("failed an audit", "未通过审计")),
-            Some(_) => (Tone::Waiting, look.say("destruction ordered", "已责令销毁")),
-            None if self.has_ended => (Tone::Plain, look.say("access ended", "使用已终止")),
-            None => (Tone::Good, look.say("delivered", "已交付")),
-        };
-        parts::mark(tone, text)
+        Ok(Self { host: hosting.map(|hosting| hosting.host), request })
     }
 
     fn recipient(&self, look: &Look, names: &Names) -> Html {
@@ -94,9 +69,8 @@ pub(super) fn percent(ppm: u32) -> String {
 async fn releases(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
     let path = format!("releases?limit=50{}", cursor.unwrap_or_default());
-    let list = visit.get::<List<Record<Release>>>(path).await?;
-    let now_ms = visit.tip().await?.1.time_ms;
-    let contexts = list.items.iter().map(|item| Context::of(&visit, item, now_ms));
+    let list = visit.get::<List<ListedRelease>>(path).await?;
+    let contexts = list.items.iter().map(|item| Context::of(&visit, &item.value));
     let contexts = futures::future::try_join_all(contexts);
     let (contexts, names) = futures::try_join!(contexts, Names::ask(&visit))?;
     let deadline = Instant::now() + statement::TIMEOUT;
@@ -125,7 +99,7 @@ async fn releases(visit: Visit) -> Result<Response, Fault> {
                     None => html! { (look.say("see the release", "见发布包详情")) },
                 },
                 parts::day(item.time_ms),
-                context.state(look),
+                views::mark(look, item.extra.stage),
             ]
         });
     let title = look.say("Releases", "发布包");
@@ -136,6 +110,7 @@ async fn releases(visit: Visit) -> Result<Response, Fault> {
             "医院根据获批的申请交付的去标识化数据。"
         )) }
         (super::recipients::link(look))
+        (deletions::link(look))
         (parts::table(look, title, &columns, rows))
         (parts::next(look, &list, &[]))
     }))
@@ -148,18 +123,16 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         Names::ask(&visit),
     )?;
     let (look, id, value) = (&*visit, &found.id, &found.value);
-    let object = ObjectRef::release(id.parse().map_err(|_| unreadable(&visit))?);
-    let now_ms = visit.tip().await?.1.time_ms;
+    let release = id.parse().map_err(|_| unreadable(&visit))?;
+    let object = ObjectRef::release(release);
     let (context, oversight, citation) = futures::try_join!(
-        Context::of(&visit, &found, now_ms),
+        Context::of(&visit, value),
         freezes::actions(&visit, object),
         citation(&visit, &names, &found),
     )?;
-    let is_applicant = match &context.request {
-        Some(_) if context.host.is_some() => false,
-        Some(request) => projects::may_use(&visit, &value.request.to_string(), request).await?,
-        None => visit.session().await?.is_none(),
-    };
+    let (actor, request) = (Actor::find(&visit, "").await?, context.request.as_ref());
+    let account = request.and_then(|request| acting_account(look, request, actor.as_ref()));
+    let view = views::with_duties(&visit, object, account).await?;
     let stated = statement::fetch(&visit, id, Instant::now() + statement::TIMEOUT).await;
     let knows = match &stated {
         Some(stated) => knowledge(stated.conclusion.knows),
@@ -170,15 +143,17 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         .as_ref()
         .map(|request| Handover::for_request(look, &names, request, context.host));
     let attested = super::destructions::attestations(&visit, object).await?;
-    let changes = projects::changes(&visit, id, is_applicant, knows).await?;
+    let changes = projects::changes(&visit, id, knows).await?;
     let fact = |en, zh, value: Html| (look.say(en, zh).to_owned(), value);
     let title = look.say("Release", "发布包");
     Ok(visit.page(title).script("research.js").body(html! {
         p .kicker { (title) }
         h1 { (parts::name("release", id)) }
-        p { (context.state(look)) }
-        @if is_applicant && context.is_usable() && value.figures.custody.is_some() {
-            p { (downloads::button(look, id, context.request.as_ref())) }
+        p { (views::mark(look, view.stage)) }
+        (views::obstacle(look, &names, &view))
+        (views::duties(look, &view.duties))
+        @if let Some(request) = request.filter(|_| value.figures.custody.is_some()) {
+            p { (downloads::offer(look, &names, (release, &view), request)) }
         }
         (oversight)
         @match &stated {
@@ -197,10 +172,11 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             fact("Application", "申请", parts::link("request", &value.request)),
         ]))
         (changes)
+        (deletions::section(look, id, &view, context.host.is_some()))
         @if let Some(challenge) = &value.failed {
             p { (look.say("Audit result: ", "审计结论：")) (parts::link("challenge", challenge)) }
         }
-        @if context.destruction.is_some() {
+        @if !attested.is_empty() {
             h2 { (look.say("Destruction", "销毁")) }
             ul {
                 @for one in &attested {

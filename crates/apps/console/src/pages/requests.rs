@@ -4,7 +4,7 @@ use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Html, html};
 use medveil_deid_core::loss::Loss;
 use medveil_ledger::{
-    ObjectRef,
+    AccountId, ObjectRef,
     action::RequestCancel,
     answer_rules::AnswerPlan,
     state::{
@@ -13,10 +13,11 @@ use medveil_ledger::{
         request::{Request, RequestStatus, Subject},
     },
     terms::Terms,
+    view::{Stage, Step},
 };
-use medveil_protocol::{DeliveryStatus, Event, List, Record, RequestRecord};
+use medveil_protocol::{DeliveryStatus, DutyKind, Event, List, Record, RequestRecord};
 
-use super::{ballot, contracts, dossier, ledger::evidence, progress, trail::entries};
+use super::{ballot, contracts, dossier, ledger::evidence, progress, trail::entries, views};
 use crate::{
     Console,
     actor::{self, Actor},
@@ -44,36 +45,52 @@ fn reason(status: &RequestStatus) -> Option<&str> {
     }
 }
 
-/// How a request was decided, and why its releases wait or have failed.
-fn status(look: &Look, request: &RequestRecord) -> Html {
-    let (status, delivery) = (&request.value.status, request.delivery());
-    let progress = delivery.map(|delivery| delivery.status);
-    let has_failed = progress == Some(DeliveryStatus::Failed);
-    let reason = reason(status).filter(|_| !has_failed);
-    let (tone, word) = match status {
-        RequestStatus::Granted(_) if has_failed => {
+/// The stage of a request, and whether its releases wait or have failed.
+pub(super) fn mark(look: &Look, request: &RequestRecord) -> Html {
+    let progress = request.delivery().map(|delivery| delivery.status);
+    let (tone, word) = match (request.extra.stage, progress) {
+        (Some(Stage::Approved), Some(DeliveryStatus::Failed)) => {
             (Tone::Bad, look.say("approved, release failed", "已批准，交付失败"))
         }
-        RequestStatus::Granted(_) if progress == Some(DeliveryStatus::Waiting) => {
+        (Some(Stage::Approved), Some(DeliveryStatus::Waiting)) => {
             (Tone::Waiting, look.say("approved, release delayed", "已批准，等待交付"))
         }
-        RequestStatus::Granted(_) => (Tone::Good, look.say("approved", "已批准")),
-        RequestStatus::Refused { .. } => (Tone::Bad, look.say("refused", "未获批准")),
-        RequestStatus::Ended { .. } if has_failed => {
+        (Some(Stage::Ended), Some(DeliveryStatus::Failed)) => {
             (Tone::Bad, look.say("release failed", "交付失败"))
         }
-        RequestStatus::Ended { .. } => (Tone::Waiting, look.say("ended", "已终止")),
-        RequestStatus::Cancelled { .. } => (Tone::Plain, look.say("withdrawn", "已撤回")),
-        RequestStatus::Pending => (Tone::Waiting, look.say("awaiting approval", "待审批")),
+        (stage, _) => return views::mark(look, stage),
     };
+    parts::mark(tone, word)
+}
+
+/// The same with the causes. The applicant's panel explains a refusal itself.
+fn status(look: &Look, request: &RequestRecord, is_explained: bool) -> Html {
+    let delivery = request.delivery();
+    let has_failed = delivery.is_some_and(|delivery| delivery.status == DeliveryStatus::Failed);
+    let reason = reason(&request.value.status).filter(|_| !has_failed && !is_explained);
     html! {
-        (parts::mark(tone, word))
+        (mark(look, request))
         @if let Some(reason) = reason { " " span .reason { (words::reason(look, reason)) } }
         @for dataset in delivery.iter().flat_map(|delivery| &delivery.datasets) {
             @if let (Some(en), Some(zh)) = (&dataset.detail, &dataset.detail_zh) {
                 " " span .reason { (look.say(en, zh)) }
             }
         }
+    }
+}
+
+/// The account whose steps are shown. A visitor without a session may hold the applicant's key.
+pub(super) fn acting_account(
+    look: &Look,
+    request: &Request,
+    actor: Option<&Actor>,
+) -> Option<AccountId> {
+    let is_anonymous = look.viewer.trusted && look.viewer.account.is_none();
+    match actor {
+        Some(actor) if actor.is_signed_in || actor.organisation != request.organisation => {
+            views::account(Some(actor))
+        }
+        _ => is_anonymous.then_some(request.requester),
     }
 }
 
@@ -96,7 +113,7 @@ async fn requests(visit: Visit) -> Result<Response, Fault> {
             parts::link("request", &item.id),
             names.link(item.value.organisation),
             html! { (purposes(look, &item.value)) },
-            status(look, item),
+            status(look, item, false),
             parts::created(item),
         ]
     });
@@ -125,18 +142,22 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
     let job = visit.find::<Record<Job>>(format!("jobs/{id}")).await?.map(|job| job.value);
 
+    let object = ObjectRef::request(id.parse().map_err(|_| unreadable(&visit))?);
+    let account = acting_account(look, value, actor.as_ref());
+    let view = views::with_duties(&visit, object, account).await?;
+
     let is_staff = !look.viewer.has("patient");
     let is_applicant = actor.as_ref().is_none_or(|actor| actor.organisation == value.organisation);
     // An approved query continues on its own page.
     let has_progress = job.is_none()
         || matches!(value.status, RequestStatus::Pending | RequestStatus::Refused { .. });
     let progress = if is_staff && is_applicant && has_progress {
-        progress::panel(&visit, &names, &found, &history).await?
+        progress::panel(&visit, &names, &found, &history, (&view, account)).await?
     } else {
         html! {}
     };
     let project = match is_staff {
-        true => super::projects::section(&visit, id, value, &contract.value.terms).await?,
+        true => super::projects::section(&visit, (id, value), &contract.value.terms, &view).await?,
         false => html! {},
     };
     let dossier = dossier::section(&visit, &names, id).await;
@@ -148,7 +169,6 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let (notes, history): (Vec<_>, Vec<_>) =
         history.into_iter().partition(|event| event.kind == "audit.notarised");
     let question = dossier::question(&visit, id).await?;
-    let object = ObjectRef::request(id.parse().map_err(|_| unreadable(&visit))?);
     let oversight = super::freezes::actions(&visit, object).await?;
     let page = visit.page(titles::of(&visit, &object.to_string()).await);
     Ok(page.script("research.js").script("dossier.js").body(html! {
@@ -156,11 +176,14 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         h1 { (parts::name("request", id)) }
         @match &job {
             Some(job) => p {
-                (super::jobs::state(look, job, &value.status)) " "
+                (super::jobs::state(look, job, Some(view.stage))) " "
                 a href={ "/jobs/" (id) } { (look.say("Open the query", "查看统计查询")) }
             },
-            None => p { (status(look, &found)) },
+            None => p { (status(look, &found, !parts::is_empty(&progress))) },
         }
+        (views::obstacle(look, &names, &view))
+        // The ballot names those who have yet to vote.
+        (views::duties(look, view.duties.iter().filter(|duty| duty.kind != DutyKind::Application)))
         (progress)
         (project)
         @if is_staff { (dossier) (outlook) (previews) (question) }
@@ -169,7 +192,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         (facts(look, &names, value, has_budget))
         (assumptions)
         @if is_staff {
-            (ballot::section(look, &names, id, value, &contract.value.terms, actor.as_ref()))
+            (ballot::section(look, &names, (id, value), terms, actor.as_ref(), &view))
         }
         @if !history.is_empty() {
             h2 { (look.say("History", "办理记录")) }
@@ -245,34 +268,23 @@ fn facts(look: &Look, names: &Names, request: &Request, has_budget: bool) -> Htm
 /// Asks for the signature that withdraws an application.
 async fn cancel(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let found = visit.get::<Record<Request>>(format!("requests/{}", part(&id))).await?;
-    let look = &*visit;
-    let value = &found.value;
-    let is_released = !value.released.is_empty();
-    let colleague = visit.session().await?.and_then(|session| session.account);
-    let may_use = super::projects::may_use(&visit, &found.id, value).await?;
+    let request = found.id.parse().map_err(|_| unreadable(&visit))?;
+    let (look, back) = (&*visit, format!("/requests/{request}"));
+    let account = acting_account(look, &found.value, Actor::find(&visit, "").await?.as_ref());
+    let view = views::find(&visit, ObjectRef::request(request), account).await?;
+    let Some(consequences) = view.offer(Step::Withdraw) else {
+        return views::refusal(&visit, &view, Step::Withdraw, &back).await;
+    };
     let asked = Asked {
         title: look.say("Withdraw the application", "撤回申请"),
         words: html! {
-            p .sentence { (parts::name("request", &found.id)) }
-            p { (look.say(
-                "No more data will be released for it. You can apply again later.",
-                "撤回后不再据此交付数据，您可以重新申请。"
-            )) }
-            p {
-                @if is_released { (look.say(
-                    "Data were already released, so its privacy budget stays spent.",
-                    "数据已交付，已用的隐私预算不予退还。"
-                )) } @else { (look.say(
-                    "Nothing has been released, so its privacy budget is refunded.",
-                    "数据尚未交付，隐私预算将予退还。"
-                )) }
-            }
+            p .sentence { (parts::name("request", &request)) }
+            p { (look.say("No more data will be released for it.", "撤回后不再据此交付数据。")) }
+            (views::consequences(look, consequences))
         },
-        // Only the applicant or the project's team can withdraw it.
-        signers: vec![colleague.filter(|_| may_use).unwrap_or(value.requester)],
-        back: format!("/requests/{}", part(&id)),
+        signers: Vec::from_iter(account),
+        back,
         at_once: false,
     };
-    let request = id.parse().map_err(|_| unreadable(&visit))?;
     signing::ask(&visit, RequestCancel { request }, asked).await
 }

@@ -3,21 +3,22 @@
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Html, html};
 use medveil_ledger::{
-    Action, ContractId, Outcome, Text,
+    Action, ContractId, ObjectRef, Text,
     action::{ContractCountersign, ContractSetStanding},
     answer_rules::AnswerPlan,
     state::contract::{Contract, Standing},
+    view::{Stage, Step},
 };
-use medveil_protocol::{ContractPlan, Record};
+use medveil_protocol::{ContractPlan, Record, View};
 
+use super::views;
 use crate::{
     Console,
     actor::{self, Actor},
     names::Names,
     parts,
-    rehearsal::Rehearsal,
     signing::{self, Asked, unreadable},
-    visit::{Fault, Visit, part},
+    visit::{Fault, Look, Visit, part},
 };
 
 pub(super) fn routes() -> Router<Console> {
@@ -25,9 +26,8 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// An action that somebody can take on a contract.
-struct Step {
-    /// The last part of its address.
-    path: &'static str,
+struct Button {
+    step: Step,
     name: Text,
     /// A description of its effect once it is signed.
     about: Text,
@@ -35,9 +35,10 @@ struct Step {
     standing: Option<Standing>,
 }
 
-const STEPS: [Step; 4] = [
-    Step {
-        path: "countersign",
+const BUTTONS: [Button; 4] = [
+    Button {
+        step: Step::Countersign,
+
         name: Text { en: "Countersign", zh: "会签" },
         about: Text {
             en: "Your organisation agrees to share its data on these terms. The contract takes \
@@ -46,8 +47,9 @@ const STEPS: [Step; 4] = [
         },
         standing: None,
     },
-    Step {
-        path: "freeze",
+    Button {
+        step: Step::Freeze,
+
         name: Text { en: "Freeze this contract", zh: "冻结合同" },
         about: Text {
             en: "Approvals, releases and downloads under this contract stop immediately. Your \
@@ -56,16 +58,18 @@ const STEPS: [Step; 4] = [
         },
         standing: Some(Standing::Frozen),
     },
-    Step {
-        path: "reopen",
+    Button {
+        step: Step::Reopen,
+
         name: Text { en: "Lift the freeze", zh: "解除冻结" },
         about: Text {
             en: "Applications and downloads resume.", zh: "恢复受理申请和下载数据。"
         },
         standing: Some(Standing::Open),
     },
-    Step {
-        path: "close",
+    Button {
+        step: Step::Close,
+
         name: Text { en: "Terminate", zh: "终止合同" },
         about: Text {
             en: "Approvals, releases and downloads under this contract end permanently.",
@@ -75,7 +79,7 @@ const STEPS: [Step; 4] = [
     },
 ];
 
-impl Step {
+impl Button {
     fn action(&self, contract: ContractId, revision: u64) -> Action {
         match self.standing {
             None => ContractCountersign { contract, revision }.into(),
@@ -84,78 +88,52 @@ impl Step {
     }
 }
 
-/// Whether an organisation has published a contract or owns data in it.
-fn is_theirs(contract: &Contract, actor: &Actor) -> bool {
-    contract.organisation == actor.organisation || actor.is_among(&contract.owners)
-}
-
-/// The steps that the ledger would accept from the actor now.
-async fn available(
-    visit: &Visit,
-    id: ContractId,
-    contract: &Contract,
-    actor: Option<&Actor>,
-) -> Result<Vec<&'static Step>, Fault> {
-    let owner = actor.filter(|actor| is_theirs(contract, actor));
-    let Some(account) = owner.and_then(|owner| owner.accounts.first()) else {
-        return Ok(Vec::new());
-    };
-    let (mut rehearsal, mut steps) = (Rehearsal::begin(visit).await?, Vec::new());
-    for step in &STEPS {
-        let result = rehearsal.act(visit, *account, step.action(id, contract.revision)).await?;
-        // Without access to the state, the visitor finds out after signing.
-        if result.is_none_or(|result| result.outcome == Outcome::Applied) {
-            steps.push(step);
-        }
-    }
-    Ok(steps)
-}
-
 /// The buttons on a contract's page.
-pub(super) async fn section(
-    visit: &Visit,
-    id: ContractId,
-    contract: &Contract,
+pub(super) fn section(
+    look: &Look,
+    (id, contract): (ContractId, &Contract),
+    view: &View,
     actor: Option<&Actor>,
-) -> Result<Html, Fault> {
-    let (look, steps) = (&**visit, available(visit, id, contract, actor).await?);
+) -> Html {
     let at = |path: String| actor.map_or(path.clone(), |actor| actor.at(&path));
     let publisher = actor.filter(|actor| actor.organisation == contract.organisation);
-    let is_active = contract.standing == Standing::Open && contract.awaiting.is_empty();
     let apply = match AnswerPlan::parse(contract.terms.plan) {
         Some(_) => look.say("New query", "新建统计查询"),
         None => look.say("Apply for data", "申请数据"),
     };
-    Ok(html! { p .next {
-        @if is_active && !look.viewer.has("patient") {
+    let offered = BUTTONS.iter().filter(|button| view.offer(button.step).is_some());
+    html! { p .next {
+        @if view.stage == Stage::Active && !look.viewer.has("patient") {
             a .button href=(at(format!("/contracts/{id}/apply"))) { (apply) }
         }
-        @if let Some(publisher) = publisher.filter(|_| contract.standing != Standing::Closed) {
+        @if let Some(publisher) = publisher.filter(|_| view.stage != Stage::Closed) {
             a .button.quiet href=(super::publication::place(contract, publisher)) {
                 (look.say("Amend", "修订条款"))
             }
         }
-        @for step in steps {
-            a .button .quiet[step.standing.is_some()]
-                .danger[step.standing == Some(Standing::Closed)]
-                href=(at(format!("/contracts/{id}/change/{}", step.path))) {
-                    (look.text(&step.name))
-                }
+        @for Button { step, name, .. } in offered {
+            a .button .quiet[*step != Step::Countersign] .danger[*step == Step::Close]
+                href=(at(format!("/contracts/{id}/change/{step}"))) { (look.text(name)) }
         }
-    } })
+    } }
 }
 
 /// Asks for the signature under a step.
 async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<Response, Fault> {
     let back = format!("/contracts/{}", part(&id));
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
-    let step = STEPS.iter().find(|one| one.path == step);
+    let step = BUTTONS.iter().find(|button| button.step.name() == step);
     let Some((step, actor)) = step.zip(actor) else { return Ok(signing::leave(&visit, &back)) };
     let found = visit.get::<Record<Contract>>(format!("contracts/{}", part(&id))).await?;
     let names = Names::ask(&visit).await?;
     let (value, terms) = (&found.value, &found.value.terms);
     let look = &*visit;
     let contract = id.parse().map_err(|_| unreadable(&visit))?;
+    let view = views::find(&visit, ObjectRef::contract(contract), views::account(Some(&actor)));
+    let view = view.await?;
+    let Some(consequences) = view.offer(step.step) else {
+        return views::refusal(&visit, &view, step.step, &actor.at(&back)).await;
+    };
     let mut details = html! {};
     if step.standing.is_none() {
         let datasets = super::datasets::links(&visit, &names, &terms.datasets).await?;
@@ -180,6 +158,7 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
             }
             (details)
             p { (look.text(&step.about)) }
+            (views::consequences(look, consequences))
         },
         signers: actor.accounts.clone(),
         back: actor.at(&back),

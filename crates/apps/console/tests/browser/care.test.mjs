@@ -107,6 +107,9 @@ task("care-patient", "a patient refers, sees the opening, and withdraws", async 
   await patient.eventually(["Viewed", "已调阅"]);
   await patient.click(["Withdraw", "撤回"]);
   await patient.sign();
+  // The open tab closes by itself.
+  await doctor.page.locator("[data-referral]").waitFor({ state: "detached", timeout: 60_000 });
+  await doctor.see(["has ended or changed", "已终止或变更"]);
   await doctor.page.reload();
   await doctor.see(["has ended or been withdrawn", "已到期、已撤回"]);
 });

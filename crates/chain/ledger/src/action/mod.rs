@@ -69,7 +69,8 @@ pub mod patient_reenrol;
 pub mod patient_set_guardians;
 pub mod payment_record;
 pub mod project_order;
-pub mod project_renew;
+pub mod project_refuse_renewal;
+mod project_renew;
 pub mod project_schedule;
 pub mod project_set_team;
 pub mod proof_offer;
@@ -163,6 +164,7 @@ pub use patient_reenrol::PatientReenrol;
 pub use patient_set_guardians::PatientSetGuardians;
 pub use payment_record::PaymentRecord;
 pub use project_order::ProjectOrder;
+pub use project_refuse_renewal::ProjectRefuseRenewal;
 pub use project_renew::ProjectRenew;
 pub use project_schedule::ProjectSchedule;
 pub use project_set_team::ProjectSetTeam;
@@ -229,7 +231,8 @@ impl ActionSpec {
             200..300 => 2,
             300..400 => 3,
             400..500 => 4,
-            500.. => 5,
+            500..600 => 5,
+            600.. => 6,
         }
     }
 }

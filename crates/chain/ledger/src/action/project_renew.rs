@@ -11,7 +11,7 @@ use crate::id::{ChainId, ObjectRef, RequestId};
 use crate::policy::Step;
 use crate::refusal::fact;
 use crate::role::{Authority, Capacity, KeyUse, Role};
-use crate::state::project::{OpenProject, ProjectRefusal};
+use crate::state::project::{OBJECTION_RULES, OpenProject, ProjectRefusal};
 use crate::state::request::{Obligations, Request, RequestRefusal, RequestStatus};
 
 /// Asks for a new term as the team, or approves a pending renewal as a member of the committee.
@@ -54,9 +54,14 @@ impl Execute for ProjectRenew {
     fn execute(&self, call: &mut Call<'_, '_>) -> Result<(), Halt> {
         let mut open = OpenProject::read(call, self.project)?;
         if self.approve {
-            add_approval(&mut open, call)?;
+            let voter = open.check_voter(call)?;
+            open.project.renewal.get_or_insert_default().insert(voter);
         } else {
             open.check_caller(call)?;
+            if open.project.renewal.is_some() && call.parameters.rules >= OBJECTION_RULES {
+                let (status, needed) = ("up for renewal".to_owned(), "granted".to_owned());
+                return Err(RequestRefusal::Status { status, needed }.into());
+            }
         }
         open.check_free()?;
         let (request, object) = (&open.request.value, ObjectRef::request(self.project));
@@ -73,26 +78,11 @@ impl Execute for ProjectRenew {
             let status = RequestStatus::Granted(Obligations { until_ms, ..granted.clone() });
             let renewed = Request { status, ..request.clone() };
             call.state.append_version(&self.project, open.request.version, renewed);
-            (open.project.renewal, open.project.renewed_at) = (None, call.height());
+            open.end_renewal();
+            open.project.renewed_at = call.height();
             call.emit("project.renewed", object, vec![fact("until_ms", until_ms)]);
         }
         open.save(call);
         Ok(())
-    }
-}
-
-fn add_approval(open: &mut OpenProject, call: &Call<'_, '_>) -> Result<(), RequestRefusal> {
-    let organisation = call.caller.account.organisation;
-    if !open.terms.approvals.committee.contains(&organisation) {
-        return Err(RequestRefusal::NotInCommittee { organisation });
-    }
-    let Some(approvals) = &mut open.project.renewal else {
-        let (status, needed) = ("granted".to_owned(), "up for renewal".to_owned());
-        return Err(RequestRefusal::Status { status, needed });
-    };
-    if approvals.insert(organisation) {
-        Ok(())
-    } else {
-        Err(RequestRefusal::AlreadyVoted { organisation })
     }
 }

@@ -231,6 +231,15 @@ impl<'a> State<'a> {
         self.wanted.take()
     }
 
+    /// The same keys and a missing one, each once.
+    pub(crate) fn wanted_with(&self, Missing(key): Missing) -> Vec<Key> {
+        let mut keys = self.take_wanted();
+        keys.push(key);
+        keys.sort_unstable();
+        keys.dedup();
+        keys
+    }
+
     /// Whether there is anything under a key.
     pub(crate) fn has(&self, key: &Key) -> Result<bool, Missing> {
         Ok(self.bytes(key)?.is_some())

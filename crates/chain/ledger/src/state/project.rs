@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::account::Account;
 use super::job::Job;
 use super::key::Domain;
-use super::request::{Request, Subject};
+use super::request::{Request, RequestRefusal, Subject};
 use super::{Record, Versioned};
 use crate::call::{Call, Halt};
 use crate::decision::Requester;
@@ -23,6 +23,9 @@ use crate::vocabulary::Condition;
 
 /// The first edition of the rules with projects.
 pub const PROJECT_RULES: u64 = 4;
+
+/// The first edition in which a committee can refuse a renewal.
+pub const OBJECTION_RULES: u64 = 6;
 
 /// The parts of a project that can change after its approval. It is stored from its first change.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -40,6 +43,10 @@ pub struct Project {
     /// While a renewal is pending, the committee members that have approved it.
     pub renewal: Option<BTreeSet<OrganisationId>>,
 }
+
+/// The committee members that have voted against a project's pending renewal.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Objections(pub BTreeSet<OrganisationId>);
 
 /// Deliveries at regular intervals.
 #[derive(
@@ -135,6 +142,12 @@ impl Record for Project {
     type Id = RequestId;
 }
 
+impl Record for Objections {
+    const DOMAIN: Domain = Domain::Request;
+    const TABLE: u8 = 6;
+    type Id = RequestId;
+}
+
 impl Record for Deliveries {
     const DOMAIN: Domain = Domain::Release;
     const TABLE: u8 = 1;
@@ -189,6 +202,8 @@ pub(crate) struct OpenProject {
     pub(crate) project: Project,
     pub(crate) request: Versioned<Request>,
     pub(crate) terms: Terms,
+    pub(crate) objections: BTreeSet<OrganisationId>,
+    stored_objections: Option<Versioned<Objections>>,
 }
 
 impl OpenProject {
@@ -201,7 +216,9 @@ impl OpenProject {
         let (version, project) = found.ok_or(ProjectRefusal::NoProject { request: id })?;
         request.value.granted(call.now_ms())?;
         let terms = call.state.contract(&request.value.ask.contract)?.value.terms;
-        Ok(Self { id, version, project, request, terms })
+        let stored_objections = call.state.latest::<Objections>(&id)?;
+        let objections = stored_objections.iter().flat_map(|found| found.value.0.clone()).collect();
+        Ok(Self { id, version, project, request, terms, objections, stored_objections })
     }
 
     /// PRJ-2: refuses a caller who may not act for the project.
@@ -217,7 +234,38 @@ impl OpenProject {
         if self.terms.price.fen > 0 { Err(ProjectRefusal::Priced {}) } else { Ok(()) }
     }
 
+    /// PRJ-4, PRJ-8: the caller's organisation, if it has yet to vote on a pending renewal.
+    pub(crate) fn check_voter(
+        &self,
+        call: &Call<'_, '_>,
+    ) -> Result<OrganisationId, RequestRefusal> {
+        let organisation = call.caller.account.organisation;
+        if !self.terms.approvals.committee.contains(&organisation) {
+            return Err(RequestRefusal::NotInCommittee { organisation });
+        }
+        let Some(approvals) = &self.project.renewal else {
+            let (status, needed) = ("granted".to_owned(), "up for renewal".to_owned());
+            return Err(RequestRefusal::Status { status, needed });
+        };
+        if approvals.contains(&organisation) || self.objections.contains(&organisation) {
+            return Err(RequestRefusal::AlreadyVoted { organisation });
+        }
+        Ok(organisation)
+    }
+
+    /// Forgets the votes on a renewal that is decided.
+    pub(crate) fn end_renewal(&mut self) {
+        self.project.renewal = None;
+        self.objections.clear();
+    }
+
     pub(crate) fn save(self, call: &mut Call<'_, '_>) {
+        // Without an objection nothing is written, as under earlier rules.
+        let (version, before) =
+            self.stored_objections.map_or_else(Default::default, |it| (it.version, it.value));
+        if before.0 != self.objections {
+            call.state.append_version(&self.id, version, Objections(self.objections));
+        }
         call.state.append_version(&self.id, self.version, self.project);
     }
 }

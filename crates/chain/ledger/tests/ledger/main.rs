@@ -39,3 +39,4 @@ mod spec;
 mod splitting;
 mod studies;
 mod validators;
+mod views;

@@ -9,10 +9,13 @@ use medveil_ledger::bounded::BoundedSet;
 use medveil_ledger::role::Role;
 use medveil_ledger::state::care::{allows_views, summaries_key};
 use medveil_ledger::state::contract::{Contract, Standing};
+use medveil_ledger::state::freeze::Freeze;
 use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::patient::Guardians;
 use medveil_ledger::vocabulary::{DataClass, DataClasses, Purpose};
-use medveil_ledger::{AccountId, ContractId, DatasetId, Digest, OrganisationId, Outcome};
+use medveil_ledger::{
+    AccountId, ContractId, DatasetId, Digest, ObjectRef, OrganisationId, Outcome,
+};
 use medveil_protocol::build;
 use medveil_protocol::care::{CareView, Referral, ReferralSlip};
 
@@ -66,6 +69,15 @@ pub struct Viewer {
     pub organisation: OrganisationId,
     /// Whether it imports a summary instead of looking at a page.
     pub summary: bool,
+}
+
+/// A referral in force, with what it rests on.
+struct Claimed {
+    issued: Issued,
+    contract: Contract,
+    tie: Option<Tie>,
+    permission: Permission,
+    now_ms: u64,
 }
 
 /// A history, with what is known about its age.
@@ -242,22 +254,11 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
     /// # Errors
     /// The viewer has not claimed the referral, it has ended, or the ledger refuses the opening.
     pub fn open(&self, id: Digest, viewer: Viewer) -> Result<CareView, CareError> {
-        let Custodian { ledger, store, .. } = &self.custodian;
-        let claim = store.claimant((id, viewer.summary))?;
-        let claim = claim.filter(|(account, _)| *account == viewer.account);
-        let (Issued { scope, basis, born, .. }, (_, since_ms)) =
-            store.referral(id)?.zip(claim).ok_or(CareError::Unknown)?;
-        let (contract, tie) = (self.contract(&scope)?, self.tie(&scope.patient)?);
-        let (opened_ms, access_ms) = (ledger.tip()?.time_ms, contract.terms.term.access_ms);
-        let access_ends = since_ms.saturating_add(access_ms);
-        if opened_ms >= access_ends {
-            return Err(CareError::Expired);
-        }
-        let permission = || {
-            let mut permissions = self.permissions(&scope, &contract, tie.as_ref())?.into_iter();
-            permissions.find(|one| one.basis == basis).ok_or(CareError::NoConsent)
-        };
-        let Permission { classes, until_ms, .. } = permission()?;
+        let ledger = &self.custodian.ledger;
+        let Claimed { issued, contract, tie, permission, now_ms: opened_ms } =
+            self.claimed(id, viewer)?;
+        let Issued { scope, basis, born, .. } = issued;
+        let Permission { classes, until_ms, .. } = permission;
         let Reading { history, datasets, data_ms, outdated } =
             self.read(&scope, &contract, &classes)?;
         if born.zip(history.born()).is_some_and(|(then, now)| then != now) {
@@ -279,7 +280,7 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
             return Err(CareError::Refused(refusal.name.into_owned()));
         }
         // The ledger cannot read forms, and one may have been recorded in the meantime.
-        if !classes.is_subset(&permission()?.classes) {
+        if !classes.is_subset(&self.claimed(id, viewer)?.permission.classes) {
             return Err(CareError::NoConsent);
         }
         let Content {
@@ -299,19 +300,57 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
             viewer: None,
             transaction: done.transaction,
             opened_ms,
-            until_ms: until_ms.min(access_ends),
+            until_ms,
             data_ms,
             outdated,
             patient,
             entries,
             tables,
             withheld_tables,
-            withheld: DataClass::ALL.iter().copied().filter(|one| !classes.contains(one)).collect(),
+            withheld: withheld(&classes),
             unclassified,
             unshown,
             notices: Some(notices),
             resources: resources.filter(|(_, it)| viewer.summary && !it.is_null()).collect()
         }))
+    }
+
+    /// The classes of data that an opened referral withholds now. It reads no records, and leaves
+    /// no entry on the ledger.
+    ///
+    /// # Errors
+    /// The viewer has not claimed the referral, or it has ended or is frozen.
+    pub fn recheck(&self, id: Digest, viewer: Viewer) -> Result<Vec<DataClass>, CareError> {
+        let Claimed { issued, contract, permission, .. } = self.claimed(id, viewer)?;
+        // The ledger finds these when it records an opening.
+        let datasets = contract.terms.datasets.iter().copied().map(ObjectRef::dataset);
+        for object in datasets.chain([ObjectRef::contract(issued.scope.contract)]) {
+            let freeze = latest::<Freeze>(&self.custodian.ledger, &object)?;
+            if freeze.is_some_and(|found| found.value.since.is_some()) {
+                return Err(CareError::NoContract);
+            }
+        }
+        Ok(withheld(&permission.classes))
+    }
+
+    /// A referral that this viewer has claimed, while its contract and its consent hold.
+    fn claimed(&self, id: Digest, viewer: Viewer) -> Result<Claimed, CareError> {
+        let Custodian { ledger, store, .. } = &self.custodian;
+        let claim = store.claimant((id, viewer.summary))?;
+        let claim = claim.filter(|(account, _)| *account == viewer.account);
+        let (issued, (_, since_ms)) = store.referral(id)?.zip(claim).ok_or(CareError::Unknown)?;
+        let (contract, tie) = (self.contract(&issued.scope)?, self.tie(&issued.scope.patient)?);
+
+        let now_ms = ledger.tip()?.time_ms;
+        let access_ends = since_ms.saturating_add(contract.terms.term.access_ms);
+        if now_ms >= access_ends {
+            return Err(CareError::Expired);
+        }
+        let mut permissions = self.permissions(&issued.scope, &contract, tie.as_ref())?.into_iter();
+        let mut permission =
+            permissions.find(|one| one.basis == issued.basis).ok_or(CareError::NoConsent)?;
+        permission.until_ms = permission.until_ms.min(access_ends);
+        Ok(Claimed { issued, contract, tie, permission, now_ms })
     }
 
     /// The contract, if it is open for views of this hospital's data by the recipient.
@@ -411,6 +450,10 @@ impl<'a, L: Ledger + Clone> CareDesk<'a, L> {
         }
         Ok(age)
     }
+}
+
+fn withheld(permitted: &DataClasses) -> Vec<DataClass> {
+    DataClass::ALL.iter().copied().filter(|class| !permitted.contains(class)).collect()
 }
 
 /// How an indexed version compares with its source.

@@ -28,3 +28,4 @@ pub(crate) mod ways_out;
 pub use count::Feasibility;
 pub(crate) use count::TABLES;
 pub use definition::{Selection, SelectionError};
+pub use needs::calendars;

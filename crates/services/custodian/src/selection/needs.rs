@@ -23,6 +23,17 @@ fn promises_shift(plan: &Plan) -> bool {
         && actions.all(|action| action.parameters()["finest-calendar"].is_null())
 }
 
+/// The calendars that an application may ask of a contract's plan, the coarsest first.
+pub fn calendars(plan: &Plan) -> Vec<Calendar> {
+    let mut calendars = plan.calendars();
+    calendars.retain(|calendar| keeps_promise(plan, *calendar));
+    calendars
+}
+
+fn keeps_promise(plan: &Plan, calendar: Calendar) -> bool {
+    calendar.shifts() || !promises_shift(plan)
+}
+
 /// The contract's plan with the precisions that a selection states.
 pub(crate) fn with_needs(plan: Plan, selection: Option<&Selection>) -> Result<Plan, Stop> {
     let Some(needs) = selection.map(|it| &it.needs).filter(|needs| !needs.is_empty()) else {
@@ -30,7 +41,7 @@ pub(crate) fn with_needs(plan: Plan, selection: Option<&Selection>) -> Result<Pl
     };
 
     let allowed = plan.calendars();
-    if !needs.calendar().shifts() && promises_shift(&plan) {
+    if !keeps_promise(&plan, needs.calendar()) {
         let ways = vec![WayOut::Calendar(Some(Calendar::Interval))];
         return Err(Stop::Unmet("calendar".to_owned(), ways));
     }

@@ -13,7 +13,7 @@ use medveil_custodian::care::{CareDesk, CareError, Code, Subject, Viewer, update
 use medveil_ledger::state::care::allows_views;
 use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::{account::Account, dataset::Dataset};
-use medveil_ledger::vocabulary::Purpose;
+use medveil_ledger::vocabulary::{DataClass, Purpose};
 use medveil_ledger::{AccountId, ContractId, DatasetId, Digest, OrganisationId, Slug};
 use medveil_protocol::build;
 use medveil_protocol::care::{CareView, Referral, ReferralSlip};
@@ -67,6 +67,8 @@ enum Step {
     Claim(Digest),
     /// The id of a referral.
     Open(Digest),
+    /// The id of a referral whose page is open.
+    Recheck(Digest),
 }
 
 #[derive(Serialize, Deserialize)]
@@ -74,6 +76,8 @@ enum Step {
 enum Reply {
     Claimed(Digest),
     Opened(Box<CareView>),
+    /// The referral holds, except for these classes.
+    Permitted(Vec<DataClass>),
 }
 
 impl Custody {
@@ -123,7 +127,7 @@ impl Custody {
             for &source in hospitals.iter().filter(|source| code.may_be_from(**source)) {
                 match self.ask_source(source, viewer, Step::Claim(code.digest())).await {
                     Ok(Reply::Claimed(id)) => return Ok(build!(Referral { source, id })),
-                    Ok(Reply::Opened(_)) | Err(CareError::Unknown) => {}
+                    Ok(_) | Err(CareError::Unknown) => {}
                     Err(error) => refusal = error,
                 }
             }
@@ -148,6 +152,21 @@ impl Custody {
         }
     }
 
+    /// The classes of data that a referral withholds now.
+    ///
+    /// # Errors
+    /// As [`CareDesk::recheck`], or the source does not answer.
+    pub async fn referral_permission(
+        &self,
+        referral: &Referral,
+        viewer: Viewer,
+    ) -> Result<Vec<DataClass>, CareError> {
+        match self.ask_source(referral.source, viewer, Step::Recheck(referral.id)).await? {
+            Reply::Permitted(withheld) => Ok(withheld),
+            _ => Err(CareError::Unreachable),
+        }
+    }
+
     /// Answers the node of `member`, which vouches for its own accounts only. `None` if the
     /// request is malformed.
     pub async fn answer_care(&self, member: OrganisationId, body: &[u8]) -> Option<Vec<u8>> {
@@ -160,7 +179,7 @@ impl Custody {
                 Step::Claim(_) => {
                     self.0.care.received.count(account, self.serve(viewer, step)).await
                 }
-                Step::Open(_) => self.serve(viewer, step).await,
+                Step::Open(_) | Step::Recheck(_) => self.serve(viewer, step).await,
             }
         };
         let plain = zeroize::Zeroizing::new(serde_json::to_vec(&reply.await).ok()?);
@@ -201,6 +220,7 @@ impl Custody {
         self.care_desk(move |desk| match step {
             Step::Claim(code) => desk.claim(code, viewer).map(Reply::Claimed),
             Step::Open(id) => desk.open(id, viewer).map(|view| Reply::Opened(Box::new(view))),
+            Step::Recheck(id) => desk.recheck(id, viewer).map(Reply::Permitted),
         })
         .await
     }

@@ -14,7 +14,7 @@ use medveil_ledger::{
         job::Job,
         organisation::{Organisation, Status},
         parameters::Parameters,
-        project::{Deliveries, Project},
+        project::{Deliveries, Objections, Project},
         proposal::Proposal,
         release::Release,
         request::{Request, RequestStatus},
@@ -303,7 +303,8 @@ async fn renewal(node: &Node, id: RequestId, now_ms: u64) -> Remaining {
     let Some(until_ms) = granted_until(&request).filter(|end| now_ms < *end) else {
         return Ok(None);
     };
-    let committee = committee(node, &request).await?;
+    let Objections(objections) = read(node, &id).await?.unwrap_or_default();
+    let committee = &committee(node, &request).await? - &objections;
     Ok(Some(Task {
         kind: DutyKind::Renewal,
         object: ObjectRef::request(id),

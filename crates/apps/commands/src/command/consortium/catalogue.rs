@@ -7,10 +7,10 @@ use clap::Args;
 use medveil_custodian::Reader as _;
 use medveil_custodian::source_check::{Contents, awaits_index, check, check_and_profile};
 use medveil_deid_core::input;
-use medveil_ledger::state::contract::{Contract, Standing};
+use medveil_ledger::view::Stage;
 use medveil_ledger::{DatasetId, ObjectRef, OrganisationId, Slug};
 use medveil_protocol::document::{Content as _, Document, DocumentKind};
-use medveil_protocol::{CatalogueEntry, Description, Record, Years, paths};
+use medveil_protocol::{CatalogueEntry, Description, ListedContract, Years, paths};
 use medveil_steward::command::text_file;
 use medveil_steward::command::write_new;
 use medveil_steward::console::Console;
@@ -227,15 +227,15 @@ pub(super) fn search(args: &SearchArgs, console: &Console) -> Result<(), Failure
     if entries.is_empty() {
         return console.print(console.text("no dataset matches", "没有匹配的数据集"));
     }
-    let contracts = client.list_all::<Record<Contract>>(&paths::contracts().with("limit", 500));
+    let contracts = client.list_all::<ListedContract>(&paths::contracts().with("limit", 500));
     let contracts = contracts.map_err(|error| error.failure(console))?;
     for entry in &entries {
         print_summary(entry, console)?;
         let variables = entry.description.iter().flat_map(|found| &found.variables);
         let variables = variables.map(|variable| format!("{}.{}", variable.table, variable.name));
-        let open = contracts.iter().map(|record| &record.value).filter(|contract| {
-            contract.standing == Standing::Open && contract.terms.datasets.contains(&entry.dataset)
-        });
+        let active = contracts.iter().filter(|record| record.extra.stage == Some(Stage::Active));
+        let open = active.map(|record| &record.value);
+        let open = open.filter(|contract| contract.terms.datasets.contains(&entry.dataset));
         let open = open.map(|contract| format!("{}/{}", contract.organisation, contract.label));
         for (heading, list) in [
             (console.text("matching variables: ", "匹配的变量："), output::join(variables, ", ")),

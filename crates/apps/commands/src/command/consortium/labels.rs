@@ -4,6 +4,7 @@
 use medveil_ledger::answer_rules::Circumstance;
 use medveil_ledger::state::{contract, destruction, export, incident, sandbox, tariff};
 use medveil_ledger::template::Template;
+use medveil_ledger::view;
 use medveil_ledger::vocabulary::{DataClass, Purpose};
 use medveil_steward::console::Console;
 
@@ -34,7 +35,9 @@ vocabularies!(
     export::Route,
     incident::IncidentCause,
     sandbox::Finding,
-    tariff::Reward
+    tariff::Reward,
+    view::Stage,
+    view::Step
 );
 
 impl Label for bool {

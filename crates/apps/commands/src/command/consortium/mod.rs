@@ -83,4 +83,5 @@ mod trace_study;
 pub mod trail;
 pub mod vault;
 mod vault_reseal;
+mod view;
 pub mod vitals;

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 
 use clap::{Args, Subcommand};
 use medveil_client::Client;
-use medveil_ledger::action::{ProjectOrder, ProjectRenew, ProjectSchedule, ProjectSetTeam};
+use medveil_ledger::action::{
+    ProjectOrder, ProjectRefuseRenewal, ProjectRenew, ProjectSchedule, ProjectSetTeam,
+};
 use medveil_ledger::state::project::{Deliveries, Project};
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Request, RequestStatus};
-use medveil_ledger::{AccountId, ReleaseId, RequestId};
-use medveil_protocol::{Record, paths};
+use medveil_ledger::{AccountId, ObjectRef, ReleaseId, RequestId};
+use medveil_protocol::{Record, View, paths};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use serde_json::json;
@@ -20,6 +22,7 @@ use super::labels;
 use super::output::{self, find, get};
 use super::release::percent;
 use super::request_lookup::IdOrContract;
+use super::view;
 use crate::signer::{SignArgs, Signer, done};
 
 /// `medveil project`.
@@ -80,7 +83,7 @@ pub enum ProjectCommand {
         #[arg(long, value_name = "ID", value_delimiter = ',')]
         remove: Vec<AccountId>,
     },
-    /// Ask for a new term before the present one ends, or approve it for the committee
+    /// Ask for a new term before the present one ends, or vote on it for the committee
     #[command(after_help = "Example:\
                             \n  medveil project renew hospital-1/research \
                             --account researcher.key")]
@@ -91,6 +94,9 @@ pub enum ProjectCommand {
         /// Approve a pending renewal as a member of the contract's committee
         #[arg(long)]
         approve: bool,
+        /// Vote against a pending renewal as a member of the contract's committee
+        #[arg(long, conflicts_with = "approve")]
+        refuse: bool,
     },
     /// List the patients whom you must delete, also when no delivery can be fetched
     #[command(after_help = "Example:\n  medveil project deletions hospital-1/research \
@@ -152,7 +158,10 @@ pub fn run(args: &ProjectArgs, console: &Console) -> Result<(), Failure> {
                     contract.granted(&signer, console)?
                 }
             };
-            show(&read.node.client()?, project, read.json, console)
+            let client = read.node.client()?;
+            let view =
+                view::for_reader((&client, &read.node), ObjectRef::request(project), console);
+            show(&client, (project, view?), read.json, console)
         }
         ProjectCommand::Order(target) => {
             let (signer, project) = target.open(console)?;
@@ -173,7 +182,12 @@ pub fn run(args: &ProjectArgs, console: &Console) -> Result<(), Failure> {
             )
         }
         ProjectCommand::Team { target, add, remove } => change_team(target, add, remove, console),
-        ProjectCommand::Renew { target, approve } => renew(target, *approve, console),
+        ProjectCommand::Renew { target, refuse: true, .. } => {
+            let (signer, project) = target.open(console)?;
+            let said = console.text("voted against the renewal", "已对续期投反对票");
+            signer.tell(ProjectRefuseRenewal { project }, said, target.common.json, console)
+        }
+        ProjectCommand::Renew { target, approve, .. } => renew(target, *approve, console),
         ProjectCommand::Deletions { release, common } => {
             let signer = Signer::new(&common.sign, console)?;
             super::project_deletions::run(&signer, *release, common.json, console)
@@ -245,7 +259,12 @@ fn renew(target: &Target, approve: bool, console: &Console) -> Result<(), Failur
     done(&answer, extra, &said, target.common.json, console)
 }
 
-fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Result<(), Failure> {
+fn show(
+    client: &Client,
+    (id, view): (RequestId, Option<View>),
+    as_json: bool,
+    console: &Console,
+) -> Result<(), Failure> {
     let (request, project) = read(client, id, console)?;
     let (mut items, mut rows) = (Vec::new(), Vec::new());
     for dataset in &request.released {
@@ -272,7 +291,7 @@ fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Res
     if as_json {
         return console.json(&json!({
             "id": id, "status": request.status.name(), "until_ms": until_ms(&request),
-            "project": project, "releases": items,
+            "project": project, "releases": items, "view": view,
         }));
     }
     let hours = project.schedule.map(|schedule| schedule.every_ms / 3_600_000);
@@ -292,6 +311,7 @@ fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Res
             console.print(format_args!("{}{value}", console.text(en, zh)))?;
         }
     }
+    view.map_or(Ok(()), |view| view::print(&view, console))?;
     let columns = console.say(
         [
             "owner",

@@ -3,11 +3,11 @@
 //! Each hospital numbers its own deliveries. One number therefore cannot say what a recipient has
 //! applied, and a delivery is covered only once the recipient has fetched it.
 
+use medveil_ledger::ReleaseId;
 use medveil_ledger::action::DeliveryAttest;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
-use medveil_ledger::{ObjectRef, ReleaseId};
-use medveil_protocol::{Event, List, Record, paths};
+use medveil_protocol::{Record, View, paths};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use serde_json::{Value, json};
@@ -34,7 +34,9 @@ pub(super) fn run(
         let Some(found) = deliveries(client, release, console)? else { continue };
         let posted: Record<Release> = get(client, &paths::release(release), console)?;
         let owner = posted.value.organisation;
-        let number = last_fetched(signer, release, console)?.min(delivery.unwrap_or(u64::MAX));
+        let path = paths::release_view(release).with("account", signer.account());
+        let fetched = get::<View>(client, &path, console)?.fetched;
+        let number = fetched.min(delivery.unwrap_or(u64::MAX));
         if found.deletions.keys().any(|ordered| *ordered <= number) {
             let receipt = signer.act(DeliveryAttest { release, number }, console)?;
             if !as_json {
@@ -85,14 +87,6 @@ pub(super) fn releases(
     };
     let request: Record<Request> = get(signer.client(), &paths::request(id), console)?;
     Ok(request.value.ask.datasets.iter().map(|dataset| ReleaseId::derive(id, *dataset)).collect())
-}
-
-/// The number of the last delivery that its recipient has fetched; 0 if there is none.
-fn last_fetched(signer: &Signer, release: ReleaseId, console: &Console) -> Result<u64, Failure> {
-    let accesses = paths::events().with("kind", "access.granted");
-    let path = accesses.with("about", ObjectRef::release(release)).with("limit", 1);
-    let newest = get::<List<Event>>(signer.client(), &path, console)?.items.pop();
-    Ok(newest.and_then(|access| access.facts.number("version")).unwrap_or(0))
 }
 
 fn confirmation(number: u64, console: &Console) -> String {

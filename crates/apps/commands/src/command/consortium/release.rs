@@ -11,7 +11,7 @@ use medveil_ledger::state::access::Access;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::state::project::PatientChanges;
 use medveil_ledger::state::release::Release;
-use medveil_ledger::{DatasetId, ReleaseId, RequestId};
+use medveil_ledger::{DatasetId, ObjectRef, ReleaseId, RequestId};
 use medveil_protocol::care::{ViewedFile, ViewedRelease};
 use medveil_protocol::{Record, paths};
 use medveil_steward::command::extract_summary::lost_columns_line;
@@ -28,6 +28,7 @@ use super::release_deletions;
 use super::release_files::{Taken, take, view};
 use super::release_serve::{self, ServeArgs};
 use super::request_lookup::{IdOrContract, Releases, await_release};
+use super::view;
 use crate::command::omop::pool;
 use crate::custody_client::HttpCustodyClient;
 use crate::signer::{Signer, done};
@@ -143,7 +144,11 @@ pub fn run(args: &ReleaseArgs, console: &Console) -> Result<(), Failure> {
             })
         }
         ReleaseCommand::Show { release, read } => {
-            output::fetch_and_show(&paths::release(release), read, console)
+            let client = read.node.client()?;
+            let found = get(&client, &paths::release(release), console)?;
+            let view =
+                view::for_reader((&client, &read.node), ObjectRef::release(*release), console);
+            view::print_with((found, view?), read.json, console, output::show)
         }
         ReleaseCommand::Access { release, common } => access(*release, common, console),
         ReleaseCommand::Fetch { release, out, wait, common } => {

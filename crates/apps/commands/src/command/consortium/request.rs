@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use medveil_ledger::action::{RequestCancel, RequestSubmit, RequestVote};
 use medveil_ledger::state::request::{Ask, Request, RequestStatus, Subject};
+use medveil_ledger::view::{Stage, Step};
 use medveil_ledger::vocabulary::{Condition, DataClass, Purpose};
-use medveil_ledger::{AccountId, Digest, OrganisationId, RequestId};
+use medveil_ledger::{AccountId, Digest, ObjectRef, OrganisationId, RequestId};
 use medveil_protocol::{DatasetDelivery, DeliveryStatus, Record, RequestRecord, paths};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
@@ -22,6 +23,7 @@ use super::output::{self, decode, get};
 use super::references::IdOrLabel;
 use super::request_lookup::IdOrContract;
 use super::selection;
+use super::view;
 use crate::signer::{Signer, done};
 
 /// `medveil request`.
@@ -205,13 +207,20 @@ pub fn run(args: &RequestArgs, console: &Console) -> Result<(), Failure> {
                         Some(part) => (part.status.name(), part.reason.as_deref()),
                         None => (value.status.name(), reason(&value.status)),
                     };
+                let status = match item.extra.stage {
+                    Some(stage @ (Stage::Frozen | Stage::Expired | Stage::ContractAmended)) => {
+                        stage.label(console)
+                    }
+                    Some(Stage::Ended) if value.is_open(0) => Stage::Ended.label(console),
+                    _ => labels::REQUEST.label(status, console),
+                };
                 vec![
                     value.organisation.to_string(),
                     output::join(
                         value.ask.purposes.iter().map(|purpose| purpose.label(console)),
                         " ",
                     ),
-                    labels::REQUEST.label(status, console),
+                    status,
                     reason.unwrap_or_default().to_owned(),
                     value.ask.contract.to_string(),
                     item.id.clone(),
@@ -219,15 +228,23 @@ pub fn run(args: &RequestArgs, console: &Console) -> Result<(), Failure> {
             })
         }
         RequestCommand::Show { request, read } => {
-            let found = get(&read.node.client()?, &paths::request(request), console)?;
-            if read.json { console.json(&found) } else { show(&found, console) }
+            let client = read.node.client()?;
+            let found = get(&client, &paths::request(request), console)?;
+            let view =
+                view::for_reader((&client, &read.node), ObjectRef::request(*request), console);
+            view::print_with((found, view?), read.json, console, show)
         }
         RequestCommand::Read(args) => application::read(args, console),
         RequestCommand::Attach(args) => application::attach(args, console),
         RequestCommand::Vote(args) => vote(args, console),
         RequestCommand::Cancel { request, common } => {
             let signer = Signer::new(&common.sign, console)?;
+            let (object, account) = (ObjectRef::request(*request), Some(signer.account()));
+            let before = view::read(signer.client(), object, account, console).unwrap_or_default();
             let answer = signer.act(RequestCancel { request: *request }, console)?;
+            if let Some(consequences) = before.and_then(|view| view.offer(Step::Withdraw)) {
+                view::consequences(consequences, console).iter().for_each(|it| console.note(it));
+            }
             let said = console
                 .say(format!("request/{request} taken back"), format!("已撤销 request/{request}"));
             done(&answer, json!({ "request": request }), &said, common.json, console)

@@ -136,11 +136,13 @@ async fn page(visit: &Visit, offer: &Offer, checked: &Checked<'_>) -> Result<Res
         Some(_) => look.say("New query", "新建统计查询"),
         None => look.say("Apply for data", "申请数据"),
     };
+    let view =
+        super::views::find(visit, medveil_ledger::ObjectRef::contract(offer.id), None).await?;
     let status = if checked.is_wrong() { 422 } else { 200 };
     Ok(visit.page(title).status(status).script("digest.js").script("research.js").body(html! {
         p .kicker { (parts::link("contract", &offer.id)) }
         h1 { (title) }
-        p { (super::contracts::state(look, &offer.contract)) }
+        p { (super::views::mark(look, view.stage)) }
         (actor::choice(look, &offer.names, offer.actor.as_ref()))
         @if visit.parameter("step") == Some("saved") {
             p .notice.good role="status" { (look.say(

@@ -77,7 +77,7 @@ impl Offer {
             variables
                 .0
                 .retain(|variable| catalogue::is_field(variable) || !removes(&plan, variable));
-            calendars = Some(plan.calendars());
+            calendars = Some(medveil_custodian::selection::calendars(&plan));
         }
         Ok(Self {
             id: id.parse().map_err(|_| unreadable(visit))?,

@@ -28,9 +28,11 @@ pub(super) fn page(visit: &Visit, names: &Names, view: &CareView) -> Response {
     let today = opened.date_naive();
     // Browsers keep a page's title in their history, so it has no name.
     let title = look.say("Patient history", "患者病历");
-    visit.page(title).body(html! {
+    let withheld = Vec::from_iter(view.withheld.iter().map(|class| class.name())).join(" ");
+    visit.page(title).script("care.js").body(html! {
         p .care-unprinted { (look.say("These records are view only.", "该病历仅供查看。")) }
-        article .care {
+        article .care data-source=(view.referral.source) data-referral=(view.referral.id)
+            data-withheld=(withheld) {
             p .care-stamp {
                 (look.say("View only · ", "仅供查看 · "))
                 bdi { (view.viewer.as_deref().unwrap_or_default()) }

@@ -54,11 +54,7 @@ fn of_template(draft: &Draft) -> Terms {
         let (release, export) = (ReleaseModel::Enclave, ExportRule::Forbidden);
         return Terms { plan: plans(draft)[0], release, export, max_risk_ppm: 1_000_000, ..terms };
     }
-    // With less risk than the plan promises, no release would ever be made.
-    let promised = plan.privacy.as_ref().and_then(|privacy| privacy.max_risk).unwrap_or(0.0);
-    let promised = (promised * 1_000_000.0).ceil() as u32;
-    let fitting = Terms { max_risk_ppm: terms.max_risk_ppm.max(promised), ..terms.clone() };
-    if fitting.template.check(&fitting).is_ok() { fitting } else { terms }
+    terms
 }
 
 /// Most studies need procedures and pathology. The ledger's templates leave them out, because

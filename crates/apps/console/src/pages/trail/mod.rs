@@ -342,7 +342,7 @@ async fn event(
         details {
             summary { (look.say("Recorded fields", "原始字段")) }
             p { code { (kind) } }
-            (parts::recorded(&event.facts))
+            (parts::recorded(look, &event.facts))
         }
         (super::ledger::evidence(look, &format!("/api/v1/{resource}")))
     }))

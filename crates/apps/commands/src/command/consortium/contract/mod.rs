@@ -26,9 +26,10 @@ use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::template::Template;
+use medveil_ledger::view::Stage;
 use medveil_ledger::vocabulary::{Disease, Diseases};
 use medveil_ledger::{ContractId, Digest, Named as _, ObjectRef, OrganisationId, Slug};
-use medveil_protocol::{ContractTitle, Record, build, document::Document, paths};
+use medveil_protocol::{ContractTitle, ListedContract, Record, build, document::Document, paths};
 use medveil_steward::console::Console;
 use medveil_steward::failure::Failure;
 use serde::de::DeserializeOwned;
@@ -42,6 +43,7 @@ use super::output::{self, decode, get};
 use super::previews;
 use super::references::IdOrLabel;
 use super::study_approval::{approve_with_contract, parse_quota};
+use super::view;
 use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, done};
 
@@ -235,14 +237,20 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
                 ["publisher", "label", "revision", "template", "standing", "awaiting", "id"],
                 ["订立方", "标签", "条款版本", "模板", "状态", "待会签", "标识"],
             );
-            output::list(&paths::contracts(), args, &columns, console, |item: &Record<Contract>| {
+            output::list(&paths::contracts(), args, &columns, console, |item: &ListedContract| {
                 let value = &item.value;
                 vec![
                     value.organisation.to_string(),
                     value.label.to_string(),
                     value.revision.to_string(),
                     value.terms.template.label(console),
-                    value.standing.label(console),
+                    // A vote or the calendar can stop a contract whose own standing is open.
+                    match item.extra.stage {
+                        Some(stage @ (Stage::Frozen | Stage::Expired | Stage::NotBegun)) => {
+                            stage.label(console)
+                        }
+                        _ => value.standing.label(console),
+                    },
                     output::join(&value.awaiting, " "),
                     item.id.clone(),
                 ]
@@ -263,7 +271,8 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
                 found["extension"] = json!(offer);
                 found["extension"]["until"] = json!(super::evidence::time(offer.until_ms));
             }
-            if read.json { console.json(&found) } else { show(&found, console) }
+            let view = view::for_reader((&client, &read.node), ObjectRef::contract(id), console)?;
+            view::print_with((found, view), read.json, console, show)
         }
         ContractCommand::Countersign { contract, revision, strict, approve_quota, common } => {
             countersign(*contract, *revision, *strict, approve_quota, common, console)
