@@ -27,7 +27,8 @@ fn advice(report: &str, setting: &dyn Fn(&str) -> Option<String>) -> Message {
         phrase!("hosting needs Linux", "托管研究需要 Linux")
     } else if says(&["execvp prlimit", "unshare: No such file"]) {
         phrase!("install the package util-linux", "请安装 util-linux 软件包")
-    } else if says(&["bwrap: No such file", "Unknown option"]) {
+    } else if says(&["bwrap: No such file", "bwrap: Permission denied", "Unknown option"]) {
+        // Root searches as `nobody`, so a private folder in its PATH denies a missing program.
         phrase!(
             "install bubblewrap 0.5 or later: `apt install bubblewrap` or `dnf install bubblewrap`",
             "请安装 bubblewrap 0.5 或更高版本：`apt install bubblewrap` 或 `dnf install bubblewrap`"
@@ -75,6 +76,7 @@ mod tests {
         let denied = "bwrap: Creating new namespace failed: Operation not permitted";
         for (report, setting, remedy) in [
             ("bwrap: No such file or directory (os error 2)", ("", ""), "apt install bubblewrap"),
+            ("bwrap: Permission denied (os error 13)", ("", ""), "apt install bubblewrap"),
             ("bwrap: Unknown option --clearenv", ("", ""), "0.5 or later"),
             ("bwrap: execvp prlimit: No such file or directory", ("", ""), "util-linux"),
             ("bwrap: loopback: Failed RTM_NEWADDR: Operation not permitted", ("", ""), "AppArmor"),

@@ -1,6 +1,6 @@
 //! Checks what a run has written, before any person sees it.
 //!
-//! The host makes the tables of the [library](crate::library) itself, and so knows who is behind
+//! The host makes the tables of the [library] itself, and so knows who is behind
 //! them. Of any other output it has only the text, and heuristics that catch mistakes. The outputs
 //! are small and the data may be large, so each indexes the outputs, and the tables stream past.
 

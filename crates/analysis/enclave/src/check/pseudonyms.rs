@@ -7,7 +7,11 @@ use super::{Block, Checked};
 use crate::{Link, Table, Values};
 
 /// Everything in the outputs that could be a pseudonym, and whom it leads to in the data.
-pub(super) struct Pseudonyms(HashMap<Prefix, Bearers>);
+pub(super) struct Pseudonyms {
+    bearers: HashMap<Prefix, Bearers>,
+    /// The candidates in each output's text, which another check may have blocked by the end.
+    in_texts: Vec<HashSet<Prefix>>,
+}
 
 #[derive(Default)]
 struct Bearers {
@@ -23,14 +27,16 @@ type Prefix = [u8; LETTERS];
 impl Pseudonyms {
     pub(super) fn new(outputs: &[Checked]) -> Self {
         let texts = outputs.iter().flat_map(|output| [output.name.as_str(), output.text()]);
-        Self(texts.flat_map(candidates).map(|prefix| (prefix, Bearers::default())).collect())
+        let all = texts.flat_map(candidates).map(|prefix| (prefix, Bearers::default()));
+        let in_texts = outputs.iter().map(|output| candidates(output.text()).collect());
+        Self { bearers: all.collect(), in_texts: in_texts.collect() }
     }
 
     pub(super) fn observe(&mut self, table: &Table, row: &[String], patient: Option<u64>) {
         for (at, (column, cell)) in table.columns.iter().zip(row).enumerate() {
             if column.values.is_pseudonym()
                 && column.values != Values::Serial
-                && let Some(bearers) = self.0.get_mut(&prefix(cell.as_bytes()))
+                && let Some(bearers) = self.bearers.get_mut(&prefix(cell.as_bytes()))
             {
                 bearers.is_found = true;
                 bearers.is_patient |= table.link == Link::Patient(at);
@@ -42,9 +48,9 @@ impl Pseudonyms {
     }
 
     pub(super) fn judge(&self, outputs: &mut [Checked]) {
-        for output in outputs {
-            let is_in_name = self.occur_in(&output.name);
-            if is_in_name || self.occur_in(output.text()) {
+        for (output, in_text) in outputs.iter_mut().zip(&self.in_texts) {
+            let is_in_name = self.has_any(candidates(&output.name));
+            if is_in_name || self.has_any(in_text.iter().copied()) {
                 output.content = Err(Block::Pseudonym);
             }
             if is_in_name {
@@ -53,8 +59,8 @@ impl Pseudonyms {
         }
     }
 
-    fn occur_in(&self, text: &str) -> bool {
-        let mut found = candidates(text).filter_map(|prefix| self.0.get(&prefix));
+    fn has_any(&self, candidates: impl Iterator<Item = Prefix>) -> bool {
+        let mut found = candidates.filter_map(|prefix| self.bearers.get(&prefix));
         found.any(|it| it.is_found && (it.is_patient || it.patients.len() < MIN_PATIENTS as usize))
     }
 }

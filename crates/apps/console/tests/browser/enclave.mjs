@@ -115,7 +115,7 @@ async function submit(page, title, name, script) {
   await page.getByLabel("Your script").setInputFiles(file);
   await page.getByLabel("What does it compute?").fill(title);
   await page.getByRole("button", { name: "Submit" }).click();
-  await page.getByRole("heading", { name: title }).waitFor();
+  await page.getByRole("heading", { name: title, exact: true }).waitFor();
 }
 
 test("the library's tables are checked and drawn, and their author can cancel the run", async () => {
