@@ -11,18 +11,20 @@ pub(crate) fn paragraph(delivery: &Delivery, run: &RunRecord) -> Words {
     let (day, runtime) = (&delivery.day, &run.runtime.version);
     let mut sentences = Vec::from_iter(delivery.flow.iter().flat_map(origin));
     sentences.push(words!(
-        "The data are as of {day}. Direct identifiers were removed, and record numbers were replaced \
-         by pseudonyms. The analysis ran with {runtime} in an isolated environment at the host, and \
-         the authors had no access to the records.",
-        "数据截至 {day}。直接标识符已删除，病历号已替换为假名。分析在托管方的隔离环境中用 {runtime} \
+        "The data are as of {day}. Direct identifiers were removed, and record numbers were \
+         replaced by pseudonyms. The analysis ran with {runtime} in an isolated environment at \
+         the host, and the authors had no access to the records.",
+        "数据截至 {day}。直接标识符已删除，病历号已替换为假名。分析在托管方的隔离环境中用 \
+         {runtime} \
          完成，作者未接触任何记录。"
     ));
     if !run.checked.is_empty() {
         let names = Vec::from_iter(run.checked.iter().map(String::as_str)).join(", ");
         sentences.push(words!(
-            "Medveil computed {names}, and suppressed figures about fewer than {MIN_PATIENTS} patients, \
-             as well as those from which such figures would follow.",
-            "{names} 由 Medveil 计算，涉及患者少于 {MIN_PATIENTS} 人的数字及可反推出它们的数字均已隐去。"
+            "Medveil computed {names}, and suppressed figures about fewer than {MIN_PATIENTS} \
+             patients, as well as those from which such figures would follow.",
+            "{names} 由 Medveil 计算，涉及患者少于 {MIN_PATIENTS} \
+             人的数字及可反推出它们的数字均已隐去。"
         ));
     }
     sentences.push(words(

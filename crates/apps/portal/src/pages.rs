@@ -116,7 +116,9 @@ pub fn run(view: &RunView, place: &Place) -> Html {
         @if view.is_cancellable {
             form method="post" {
                 input type="hidden" name="token" value=(place.token);
-                button .quiet name="decision" value="cancel" { (say("Cancel this run", "取消本次运行")) }
+                button .quiet name="decision" value="cancel" {
+                    (say("Cancel this run", "取消本次运行"))
+                }
             }
         }
         @if !results.is_empty() {
@@ -137,7 +139,9 @@ pub fn run(view: &RunView, place: &Place) -> Html {
             }
         }
         @for (file, fault) in &submission.faults {
-            p .blocked { (name(file)) (say(" cannot be made: ", " 无法生成：")) (say(&fault.en, &fault.zh)) }
+            p .blocked {
+                (name(file)) (say(" cannot be made: ", " 无法生成：")) (say(&fault.en, &fault.zh))
+            }
         }
         @for (file, text) in submission.tables.iter().filter(|_| results.is_empty()) {
             h3 { (name(file)) (say(", of invented patients", "（虚构患者）")) }

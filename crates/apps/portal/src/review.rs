@@ -68,7 +68,8 @@ fn decision_forms(held: &Held, declined: &[String], token: &str) -> Html {
         form method="post" {
             input type="hidden" name="token" value=(token);
             @for (is_computed, title) in [(true, Checked::COMPUTED), (false, Checked::WRITTEN)] {
-                @let outputs = held.outputs.iter().filter(|it| it.computed.is_some() == is_computed);
+                @let outputs =
+                    held.outputs.iter().filter(|it| it.computed.is_some() == is_computed);
                 @for (at, checked) in outputs.enumerate() {
                     @if at == 0 { p .say { strong { (both(title)) } } }
                     (output(checked, held, declined.contains(&checked.name)))
@@ -102,7 +103,8 @@ fn output(output: &Checked, held: &Held, is_declined: bool) -> Html {
                 @if let Some(obstacle) = output.obstacle() { (say(&obstacle.en, &obstacle.zh)) }
             },
             Ok(text) => {
-                @let (is_marked, warnings) = (output.marked_lines().contains(&true), output.warnings());
+                @let is_marked = output.marked_lines().contains(&true);
+                @let warnings = output.warnings();
                 ul .warnings {
                     @if is_declined { li { (say(
                         "The first reviewer has not approved this file, so it will not leave.",

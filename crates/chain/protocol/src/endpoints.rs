@@ -366,7 +366,8 @@ macro_rules! endpoint_table { ($reader:ident) => { $reader! {
         "调阅转诊患者的最新病历，每次调阅均上链",
         Op::json::<care::CareView>().takes::<care::Referral>();
     care_permissions(): Member POST "/api/v1/care/permissions" => care::permission,
-        "checks that your referral still holds, without opening it" "检查转诊授权是否仍然有效，但不调阅",
+        "checks that your referral still holds, without opening it"
+        "检查转诊授权是否仍然有效，但不调阅",
         Op::json::<care::CarePermission>().takes::<care::Referral>();
     care_summaries(): Member POST "/api/v1/care/summaries" => care::import,
         "the records of a referral code as a FHIR document, if the contract allows it"

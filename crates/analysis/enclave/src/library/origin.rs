@@ -47,7 +47,8 @@ pub(super) fn find(
                 "a row names no patient of the study; keep the patients' column as it is, and in \
                  R select rows with `subset` or `which`, since a missing condition gives an empty \
                  row",
-                "有数据行未对应到本研究的患者；请原样保留患者列；在 R 中请用 `subset` 或 `which` 选取行，因为条件缺失会产生空行"
+                "有数据行未对应到本研究的患者；请原样保留患者列；在 R 中请用 `subset` 或 `which` \
+                 选取行，因为条件缺失会产生空行"
             ));
         }
         let is_derived = |variable: &&Variable| {

@@ -88,7 +88,8 @@ fn counts_are_marked_by_their_place_in_a_table_and_so_are_those_that_a_total_giv
 
 #[test]
 fn a_summary_of_a_table_is_judged_by_the_values_that_it_prints() {
-    let structure = "'data.frame':\t600 obs. of  3 variables:\n $ sex   : chr  \"M\" \"M\" \"F\" \"F\" ...\n \
+    let structure = "'data.frame':\t600 obs. of  3 variables:\n \
+                     $ sex   : chr  \"M\" \"M\" \"F\" \"F\" ...\n \
                      $ born  : Date, format: \"1950-01-14\" \"1950-02-09\" ...\n \
                      $ weight: num [1:600] 51.1 53.3 54.4 56.6 ...\n";
     assert_eq!(check("a.txt", structure).content, Err(Block::CopiedRow));

@@ -204,8 +204,7 @@ fn a_column_keeps_its_type_from_load_to_load_or_the_change_is_named() {
             [("a".to_owned(), Format::Number), ("a_qualifier".to_owned(), Format::Text)]
         );
     }
-    assert!(
-        matches!(load(Values::Mixed, &["low", "high", "3"]), Err(EnclaveError::OtherType(name)) if name == "t.a")
-    );
+    let changed = load(Values::Mixed, &["low", "high", "3"]);
+    assert!(matches!(changed, Err(EnclaveError::OtherType(name)) if name == "t.a"));
     assert_eq!(load(Values::Category, &["low", "high", "3"]).unwrap(), ["t.a", "t.a_qualifier"]);
 }

@@ -95,7 +95,9 @@ pub(super) fn consequences(look: &Look, consequences: Consequences) -> Html {
         }
         @match consequences.returns_budget {
             Some(true) => p { (look.say("Its privacy budget is refunded.", "隐私预算将予退还。")) },
-            Some(false) => p { (look.say("Its privacy budget stays spent.", "已用的隐私预算不予退还。")) },
+            Some(false) => p {
+                (look.say("Its privacy budget stays spent.", "已用的隐私预算不予退还。"))
+            },
             None => {}
         }
         @if let Some(until_ms) = consequences.until_ms {

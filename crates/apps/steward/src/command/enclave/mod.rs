@@ -87,7 +87,8 @@ fn create(folder: &Path, name: &str, purpose: &str, console: &Console) -> Result
             note(
                 console,
                 &words!(
-                    "The sandbox works, with {found}. `medveil enclave check` tests their packages.",
+                    "The sandbox works, with {found}. `medveil enclave check` tests their \
+                     packages.",
                     "沙箱可用：{found}。可用 `medveil enclave check` 测试各软件包。"
                 ),
             );

@@ -46,7 +46,8 @@ pub(super) fn run(folder: Option<&Path>, console: &Console) -> Result<(), Failur
             "enclave.runtime",
             "scripts cannot use all of this; install what is missing, or name its folder under \
              `software` in sandbox.toml",
-            "脚本无法使用上述部分软件；请安装缺少的内容，或在 sandbox.toml 的 `software` 中列出其文件夹"
+            "脚本无法使用上述部分软件；请安装缺少的内容，或在 sandbox.toml 的 `software` \
+             中列出其文件夹"
         )));
     }
     Ok(())
